@@ -1,6 +1,9 @@
 /** Finds the cluster that `clusterctl etcdctl` uses if it is given no endpoints. `bin/clusterctl` loads this only then. */
 import type { FolderCluster } from '../base/launch/handover.ts';
+import { warning } from '../base/notice.ts';
 import { clientCertificates } from '../run/certificates.ts';
+import { defaultAddressWarning } from '../run/sharing/rules.ts';
+import { runVariable } from '../run/variables.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { ProcessStatus } from '../supervisor/control/protocol.ts';
 import { endpointsVariable } from '../supervisor/etcd/endpoint.ts';
@@ -33,9 +36,12 @@ export async function findFolderCluster(): Promise<FolderCluster | null> {
     };
   }
   const several = run === null ? await severalRunsProblem(flags) : null;
-  if (several === null) return null;
-  complain('several runs were started from this folder: give --endpoints, as clusterctl endpoints prints them');
-  process.exit(exitCode.failed);
+  if (several !== null) {
+    complain('several runs were started from this folder: give --endpoints, as clusterctl endpoints prints them');
+    process.exit(exitCode.failed);
+  }
+  if (process.env[runVariable]) complain(warning(defaultAddressWarning));
+  return null;
 }
 
 /** Resolves to the etcds at the URLs that are `told`, or without any to those of the first cluster. */

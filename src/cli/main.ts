@@ -40,10 +40,13 @@ async function redirected(line: CommandLine): Promise<CommandLine> {
 async function execute(command: Command, line: CommandLine): Promise<number> {
   const { words } = line;
   // With only a warning, the command would act on a cluster of this machine instead.
-  if (line.typed.has('endpoints') && !('endpoints' in command.flags))
-    return misused(
-      `${line.path.join(' ')} takes no --endpoints: run clusterctl start --endpoints first, then repeat this command without the flag`,
-    );
+  if (line.typed.has('endpoints') && !('endpoints' in command.flags)) {
+    const advice =
+      command.supervises === true
+        ? 'it starts a run of its own; to test a cluster that runs elsewhere, use clusterctl chaos run --endpoints'
+        : 'run clusterctl start --endpoints first, then repeat this command without the flag';
+    return misused(`${line.path.join(' ')} takes no --endpoints: ${advice}`);
+  }
   // Programs that share our output would find a pipe that Node has made non-blocking.
   if (command.supervises !== true && command.isVerbatim?.(words[0] ?? '') !== true) endWithOutput();
   const hasProject = 'basedir' in command.flags;

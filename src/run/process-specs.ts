@@ -255,6 +255,7 @@ async function processSpec(
   // A port or a folder that the caller names is meant for the member only if there is no other.
   const meant = (cluster?.members.length ?? 1) === 1 ? options.variables : {};
   const own = filledIn(templatesOf(spec, plan, { etcds }), {});
+  const hasOwnData = options.isIsolated && (member !== undefined || settings.shareData !== true);
   const env: Record<string, string | undefined> = {
     ...environment,
     ...remote?.variables,
@@ -266,7 +267,7 @@ async function processSpec(
     ...(options.isIsolated && { [runVariable]: stateDir }),
     ...spec.env,
     ...own,
-    ...(options.isIsolated && isolatedData(spec.command, { ...environment, ...own }, dataDir, meant)),
+    ...(hasOwnData && isolatedData(spec.command, { ...environment, ...own }, dataDir, meant)),
     ...told,
     // With a config file, etcd would ignore these settings, and might open another member's data.
     ...(member !== undefined && { ETCD_CONFIG_FILE: undefined }),

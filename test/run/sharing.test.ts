@@ -198,6 +198,16 @@ describe.each<[string, () => RunOptions]>([
     });
   });
 
+  it("gives an etcd without --data-dir a new folder, and with shareData etcd's default folder", async () => {
+    write({ Procfile: `db: ${etcd}`, 'db.etcd/member/snap/db': 'seed' });
+    await develop();
+    expect(envOf(await openTest(), 'db')?.['ETCD_DATA_DIR']).toContain('clusterctl-run-');
+
+    write(consent);
+    expect(envOf(await openTest(), 'db')).not.toHaveProperty('ETCD_DATA_DIR');
+    expect(printed).toBe('');
+  });
+
   it('refuses a folder that has a record in the documented format', async () => {
     const path = join(process.cwd(), 'data');
     const record = join(root, 'clusterctl/data', `${hashOf(path)}.json`);

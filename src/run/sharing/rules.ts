@@ -28,6 +28,11 @@ export interface FolderUse extends EtcdFolder {
   readonly owner: DataOwner | null;
 }
 
+/** The warning for an etcdctl that has no endpoints in a test without members. Such a call is not refused. */
+export const defaultAddressWarning =
+  'the test has no etcd member, so etcdctl uses its default address 127.0.0.1:2379, ' +
+  'which may be your development etcd: give etcdctl --endpoints';
+
 /** Returns a refusal, a warning, or null. Call this only for a folder to which the user has not consented. */
 export function folderNotice({ entry, flag, path, cwd, owner }: FolderUse): Notice | null {
   if (owner === null) return null;

@@ -19,7 +19,7 @@ export function commandEnv(
   return {
     ...env,
     ...testFlagsEnv(plan.options),
-    ...etcdctlEnv(env, membersOf(all), all, (variable) => isOfService(variable, plan)),
+    ...etcdctlEnv(env, membersOf(all), all, (variable) => isOfService(variable, plan.services)),
   };
 }
 
@@ -48,7 +48,7 @@ export function withTestEnv(
   }
 
   const isOwn = (variable: string): boolean =>
-    isOfService(variable, plan) || isSetByEntry(variable, process, spec, plan);
+    isOfService(variable, plan.services) || isSetByEntry(variable, process, spec, plan);
   const told = process.env[endpointsVariable] ?? members;
   const isBypassed =
     members !== '' &&
@@ -101,7 +101,7 @@ function isSetByEntry(variable: string, { env }: ProcessSpec, spec: Spec, plan: 
 }
 
 /** Whether the variable holds the address of a declared service, which a test uses on purpose. */
-function isOfService(variable: string, { services }: RunPlan): boolean {
+export function isOfService(variable: string, services: RunPlan['services']): boolean {
   return services.some(({ env }) => env.includes(variable));
 }
 

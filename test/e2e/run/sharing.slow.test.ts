@@ -10,10 +10,12 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { stringify } from 'yaml';
 import { freePorts } from '../../support/ports.ts';
 
 const root = join(import.meta.dirname, '../../..');
@@ -137,6 +139,44 @@ it('a member whose files cannot be seen gets a warning', async () => {
   write('Procfile', 'db: exec sleep 1000');
   write('clusterctl.yaml', `processes: { db: { ready: started, etcd: { endpoint: "${url}" } } }`);
   expect(await succeed('clusterctl test true')).toContain('cannot see where its etcd keeps its data');
+});
+
+it('etcdctl in a test without members warns of its default address, unless it has --endpoints', async () => {
+  write('Procfile', 'app: exec sleep 1000');
+  // Neither `version` nor a command with an unknown format connects to anything.
+  const steps = [
+    { etcdctl: 'version' },
+    { etcdctl: `version --endpoints ${url}` },
+    {
+      run: 'clusterctl etcdctl get a -w unknown 2> default; clusterctl etcdctl get a -w unknown --endpoints x 2> named; :',
+    },
+  ];
+  write('s.yaml', `cluster: { procfile: Procfile }\nsettle: 0s\nsteps:\n${stringify(steps)}`);
+  const output = await succeed('clusterctl chaos run s.yaml');
+
+  expect(output.match(/s\.yaml:\d+(?=: warning: .*default address)/g), output).toEqual(['s.yaml:4']);
+  expect(readFileSync(join(cwd, 'default'), 'utf8')).toMatch(/^clusterctl: warning: .*default address/);
+  expect(readFileSync(join(cwd, 'named'), 'utf8')).not.toContain('warning');
+});
+
+it('an etcdctl step in a test without members gets the ETCDCTL_ENDPOINTS of a declared service', async () => {
+  write('Procfile', 'app: exec sleep 1000');
+  write('.env', `ETCDCTL_ENDPOINTS=${url}`);
+  write('clusterctl.yaml', 'services: { etcd: { env: ETCDCTL_ENDPOINTS } }');
+  const steps = [{ etcdctl: 'version && echo "$ETCDCTL_ENDPOINTS" > reached' }];
+  write('s.yaml', stringify({ cluster: { procfile: 'Procfile' }, settle: '0s', steps }));
+  const server = createServer((socket) => socket.on('error', () => {}).resume()).listen(
+    Number(new URL(url).port),
+    '127.0.0.1',
+  );
+  onTestFinished(() => void server.close());
+
+  expect(await succeed('clusterctl chaos run s.yaml')).not.toContain('warning');
+  expect(readFileSync(join(cwd, 'reached'), 'utf8')).toBe(`${url}\n`);
+});
+
+it('test --endpoints does not advise start --endpoints, whose cluster a test would not use', async () => {
+  await expectRefusal(`clusterctl test --endpoints ${url} touch ran`, 'it starts a run of its own');
 });
 
 it('commands reach the test, although .env and their flags name the running development cluster', async () => {

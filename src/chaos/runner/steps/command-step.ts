@@ -5,6 +5,8 @@ import { ok, type Result } from '../../../base/result.ts';
 import { parseShell } from '../../../base/shell-syntax.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { bundledFolders } from '../../../run/bundled-folders.ts';
+import { defaultAddressWarning } from '../../../run/sharing/rules.ts';
+import { isOfService } from '../../../run/sharing/test-env.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import { endpointsValue, endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';
 import { withClusters } from '../../../supervisor/observe/cluster-progress.ts';
@@ -44,13 +46,18 @@ export async function runCommandStep(
   const script = `${shellWord(etcdctl)} ${task.line}`;
   // The flags of a command after `&&` or `|` are not those of this etcdctl.
   const ownWords = parseShell(script)[0]?.commands[0]?.words.join(' ') ?? '';
+  const hasEndpoints = endpointsFlag.test(ownWords);
+  const usesService =
+    !hasEndpoints && endpoints === '' && isOfService('ETCDCTL_ENDPOINTS', context.run.services.declared);
   const done = await runCommand(context, script, task.withinMs, {
     ...env,
     // etcdctl refuses a flag if its variable is set as well.
-    ETCDCTL_ENDPOINTS: endpointsFlag.test(ownWords) ? undefined : endpoints,
+    ...(!usesService && { ETCDCTL_ENDPOINTS: hasEndpoints || endpoints === '' ? undefined : endpoints }),
     ...(userFlag.test(ownWords) && { ETCDCTL_USER: undefined }),
   });
-  if (done.outcome === 'passed' || task.on !== undefined || endpointsFlag.test(ownWords)) return done;
+  if (hasEndpoints || usesService) return done;
+  if (endpoints === '') return { ...done, warning: defaultAddressWarning };
+  if (done.outcome === 'passed' || task.on !== undefined) return done;
   const { minority } = sidesOf(await context.poll());
   const advice = `it may have asked ${minority.join(' or ')}, which is cut off: add on: majority to the step`;
   return minority.length === 0 ? done : { ...done, detail: `${done.detail} (${advice})` };
