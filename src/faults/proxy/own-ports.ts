@@ -42,6 +42,10 @@ export class OwnPorts {
   constructor(proxy: LinkProxy, onFailed: (message: string) => void) {
     this.#proxy = proxy;
     this.#onFailed = onFailed;
+    proxy.addPortCloser(() => {
+      for (const { call, server } of this.#listeners.values())
+        if (server.listening && this.#refuses(call)) proxy.closePort(server);
+    });
   }
 
   /** Resolves to the stable port at which the caller reaches this server address. Rejects if no port is free. */
@@ -118,9 +122,12 @@ export class OwnPorts {
     return this.#proxy.services.some(({ name }) => name === server);
   }
 
+  #refuses(call: Call): boolean {
+    return isRefused(this.#proxy.rulesOf(call), this.#up.has(call.server) || this.#isService(call.server));
+  }
+
   async #reconcile({ call, port, server }: Listener): Promise<void> {
-    const isUp = this.#up.has(call.server) || this.#isService(call.server);
-    const isWanted = !this.#isClosed && !isRefused(this.#proxy.rulesOf(call), isUp);
+    const isWanted = !this.#isClosed && !this.#refuses(call);
     if (isWanted && (server.listening || (await listen(server, port)))) this.#proxy.guard(call, server);
     else if (server.listening) this.#proxy.closePort(server);
   }

@@ -71,6 +71,7 @@ export class LinkProxy {
   readonly #routes = new Map<string, Route>();
   /** The relay's open ports. */
   readonly #listeners = new Map<Server, Call>();
+  readonly #portClosers: (() => void)[] = [];
   /** While this is null, a cut that should drop packets only holds bytes. */
   dropping: Dropping | null = null;
   /** While this is null, the calls on new connections cannot be counted. */
@@ -114,6 +115,7 @@ export class LinkProxy {
     this.#rules = new Map(rules.map((rule) => [keyOf(rule.from, rule.to), rule]));
     this.#settleHealed();
     for (const route of this.#routes.values()) route.rules = this.rulesOf(route);
+    for (const closeRefusingPorts of this.#portClosers) closeRefusingPorts();
     const set = this.dropping?.firewall.set(this.#gates()) ?? ok(undefined);
     for (const route of this.#routes.values()) {
       // The kernel refuses connections without telling us, so a refusal counts on every link that has been in use.
@@ -122,6 +124,14 @@ export class LinkProxy {
       for (const connection of route.connections) connection.apply();
     }
     return set;
+  }
+
+  /**
+   * Registers a function that closes the ports at which new rules refuse connections. It runs before a heal lets packets
+   * through. Otherwise a handshake that has waited for a dead server could succeed, and end with a reset.
+   */
+  addPortCloser(closeRefusingPorts: () => void): void {
+    this.#portClosers.push(closeRefusingPorts);
   }
 
   /** Call this when a relay port starts listening. Across a cut that drops packets, it ignores handshakes. */

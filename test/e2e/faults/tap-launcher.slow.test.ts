@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ok } from '../../../src/base/result.ts';
+import { Firewall } from '../../../src/faults/proxy/firewall.ts';
 import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
 import { ownerOfSocket } from '../../../src/faults/proxy/tap/socket-owner.ts';
@@ -226,6 +228,22 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       net.connect(first.remotePort, '127.0.0.1').end('cancel').on('data', (text) => { console.log('' + text); first.destroy(); }))`;
     expect(await outputOf('web', node(redial))).toBe('cancel');
     expect(tap.outsideCalls).toEqual([]);
+  });
+
+  it('closes the port of a dead server before a heal lets a waiting handshake reach it', async () => {
+    const { db, port } = await startDb();
+    expect(await outputOf('web', ask(port))).toBe('hello');
+    const firewall = new Firewall('unused');
+    const set = vi.spyOn(firewall, 'set').mockReturnValue(ok(undefined));
+    const portGates = () => set.mock.lastCall?.[0].filter(({ socket }) => socket instanceof Server);
+    relay.dropping = { firewall, ignoresMute: () => true, onFailed: (message) => expect.fail(message) };
+    relay.setRules([{ ...wholeLink('web', 'db'), cut: true, mode: 'drop' }]);
+    db.group.signal('SIGKILL');
+    await db.result();
+    expect(portGates()).toHaveLength(1);
+
+    relay.setRules([]);
+    expect(portGates()).toEqual([]);
   });
 
   it('refuses connections under a rule and to a dead server, but tells nothing across a black hole', async () => {

@@ -240,3 +240,15 @@ it('resets a connection beyond the limit, unless an abandoned one can make room'
   relay.close();
   front.close();
 });
+
+it('closes the port of a dead server before a heal lets a waiting handshake reach it', async () => {
+  const firewall = new Firewall('unused');
+  const set = vi.spyOn(firewall, 'set').mockReturnValue(ok(undefined));
+  proxy.dropping = { firewall, ignoresMute: () => true, onFailed: (message) => expect.fail(message) };
+  await setRules([up({ cut: true, mode: 'drop' })]);
+  await ports.setRunning('db', false);
+  expect(set).toHaveBeenLastCalledWith([expect.objectContaining({ isDeaf: true })]);
+
+  await setRules([]);
+  expect(set).toHaveBeenLastCalledWith([]);
+});

@@ -79,6 +79,7 @@ export class Tap {
     this.#proxy = proxy;
     this.#ownerOf = ownerOf;
     this.#onFailed = onFailed;
+    proxy.addPortCloser(() => this.#closeRefusingPorts());
   }
 
   /** The most recent calls to servers on this machine that are neither processes of the run nor services. */
@@ -95,6 +96,17 @@ export class Tap {
 
   /** Call this when the proxy has new rules. Resolves when they apply to datagrams too. */
   applyRules(rules: readonly LinkRule[]): Promise<void> {
+    return this.launchers.setCuts(rules.filter(({ cut, isRelayed }) => cut && isRelayed));
+  }
+
+  /** Processes that still run connect directly from then on. */
+  close(): void {
+    this.#server.close();
+    for (const launcher of this.#sockets) launcher.destroy();
+    for (const { server } of this.#listeners.values()) this.#proxy.closePort(server);
+  }
+
+  #closeRefusingPorts(): void {
     const dependsOnServer = ({ call }: Listener): boolean => {
       const callRules = this.#proxy.rulesOf(call);
       return isRefused(callRules, false) !== isRefused(callRules, true);
@@ -108,14 +120,6 @@ export class Tap {
       this.#listeners.delete(key);
       this.#proxy.closePort(server);
     }
-    return this.launchers.setCuts(rules.filter(({ cut, isRelayed }) => cut && isRelayed));
-  }
-
-  /** Processes that still run connect directly from then on. */
-  close(): void {
-    this.#server.close();
-    for (const launcher of this.#sockets) launcher.destroy();
-    for (const { server } of this.#listeners.values()) this.#proxy.closePort(server);
   }
 
   /** A launcher has two connections: one for synchronous requests, and one on which it identifies itself. */
