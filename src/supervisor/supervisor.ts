@@ -333,10 +333,10 @@ export class Supervisor {
     this.#isOver = true;
     this.#watches.close();
     clearInterval(this.#keepAlive ?? undefined);
-    this.#pipes.close();
+    const pipesClosed = this.#pipes.close();
     for (const { containers } of this.processes) containers.close();
     this.#shims.close();
-    void this.#guard.close().then(() => {
+    void Promise.all([pipesClosed, this.#guard.close()]).then(() => {
       this.#finish({ failure: this.#failure, ends: [...this.#ends.values()], wasOrdered: this.#wasOrdered });
     });
   }

@@ -55,6 +55,8 @@ export class PipePool {
   readonly #isNeeded: boolean;
   #made: Pipes[] = [];
   #isMaking = false;
+  /** Resolves when the last mkfifo has ended, and its folder is removed. */
+  #making: Promise<void> = Promise.resolve();
   /** Called when it is worth another try to take pipes. */
   readonly #waiting: (() => void)[] = [];
   /** Those that are being called get no pipes, because none could be made. */
@@ -83,9 +85,14 @@ export class PipePool {
     return 'later';
   }
 
-  /** Closes the pipes that nobody has taken. */
-  close(): void {
+  /** Closes the pipes that nobody has taken. Resolves when those that are being made are gone too. */
+  close(): Promise<void> {
     this.#isClosed = true;
+    this.#closeMade();
+    return this.#making;
+  }
+
+  #closeMade(): void {
     for (const { ours, theirs } of this.#made) closeEnds([...ours, ...theirs]);
     this.#made = [];
   }
@@ -97,7 +104,7 @@ export class PipePool {
   #make(count: number): void {
     if (this.#isMaking || count <= 0) return;
     this.#isMaking = true;
-    void this.#makeUpTo(count);
+    this.#making = this.#makeUpTo(count);
   }
 
   async #makeUpTo(count: number): Promise<void> {
@@ -108,7 +115,7 @@ export class PipePool {
       this.#hasFailed = true; // without mkfifo or space, those that wait get sockets, which most programs do not mind
     }
     this.#isMaking = false;
-    if (this.#isClosed) this.close();
+    if (this.#isClosed) this.#closeMade();
     this.#wake();
   }
 

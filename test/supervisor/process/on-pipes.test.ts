@@ -1,6 +1,8 @@
-import { readdirSync, readlinkSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { GroupLeader } from '../../../src/supervisor/process/leader.ts';
 import { startOnPipes } from '../../../src/supervisor/process/on-pipes.ts';
 import { closeEnds, PipePool, type Pipes, pipesIdIn } from '../../../src/supervisor/process/pipes.ts';
@@ -44,7 +46,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
     const command = 'echo a > /dev/stdout; echo b > /dev/stderr; echo c | tee /dev/stderr';
     const leader = startOnPipes({ command, cwd: '/' }, process.env, await taken(stock), () => {});
     expect(await outputOf(leader)).toEqual(['a\nc\n', 'b\nc\n']);
-    stock.close();
+    await stock.close();
   });
 
   it('reads nothing, and no end, from its standard input', async () => {
@@ -60,7 +62,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
     expect(isOver).toBe(false);
     process.kill(leader?.pid ?? 0, 'SIGTERM');
     expect(await output).toEqual(['', '']);
-    stock.close();
+    await stock.close();
   });
 
   it('takes few descriptors in advance, however many processes are to start', async () => {
@@ -75,7 +77,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
       closeEnds([...pipes.ours, ...pipes.theirs]);
     }
     expect(most).toBeLessThan(100);
-    stock.close();
+    await stock.close();
     expect(openEnds()).toBe(0);
   });
 
@@ -92,7 +94,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
     const pipes = await taken(stock);
     expect(pipes).not.toBeNull();
     if (pipes !== null) closeEnds([...pipes.ours, ...pipes.theirs]);
-    stock.close();
+    await stock.close();
   });
 
   it('is called when there are pipes for it, and not each time when others get some', async () => {
@@ -113,7 +115,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
       for (let at = 0; at < count; at++) start();
     });
     expect(calls).toBe(count);
-    stock.close();
+    await stock.close();
   });
 
   it('leaves no pipe open, whether it starts or not', async () => {
@@ -129,16 +131,30 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
     );
     expect(error).toMatchObject({ code: 'ENOENT' });
     stock.prepare(programs(4));
-    stock.close(); // before more are being made
+    await stock.close(); // before more are being made
     await expect.poll(openEnds).toBe(0);
+  });
+
+  it('leaves no temporary folder when close() resolves, although mkfifo was running', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'ctl-pipes-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const stock = new PipePool();
+    vi.stubEnv('TMPDIR', folder);
+    stock.prepare(programs(4));
+    vi.unstubAllEnvs();
+    expect(readdirSync(folder)).toHaveLength(1);
+
+    await stock.close();
+    expect(readdirSync(folder)).toEqual([]);
   });
 
   it('leaves no pipe open if the run ends while they are being made', async () => {
     const stock = new PipePool();
     const start = new Promise((resolve) => stock.take(() => resolve(stock.take(() => {}))));
     await null; // mkfifo runs now, and its end cannot be known before the next turn
-    stock.close();
+    const closed = stock.close();
     expect(await start).toBeNull();
+    await closed;
     expect(openEnds()).toBe(0);
   });
 });
