@@ -115,7 +115,7 @@ async function resultOf(test: TestContext, compose: string, row: Row, isEntry: b
     buildx,
   });
   const variables = `export PROJECT=$PWD DOCKER_CONFIG=$PWD/config PATH=$PWD/bin:${clients}:/usr/bin:/bin`;
-  const shell = (line: string) => project.shell(`export CLUSTERCTL_NODE=${process.execPath}; ${variables}; ${line}`);
+  const shell = (line: string) => project.shell(`export CLUSTERCTL_NODE='${process.execPath}'; ${variables}; ${line}`);
   await shell(
     `mkdir -p bin config/cli-plugins && install buildx config/cli-plugins/docker-buildx && ln -s ${compose} bin/ && ln -s ${compose} config/cli-plugins/`,
   );

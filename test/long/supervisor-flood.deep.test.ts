@@ -38,7 +38,7 @@ beforeAll(async () => {
   installation = await install();
   cwd = mkdtempSync(join(tmpdir(), 'clusterctl-flood-'));
   writeFileSync(join(cwd, 'generate.cjs'), generator);
-  const command = `exec ${process.execPath} generate.cjs ${linesPerSecond}`;
+  const command = `exec '${process.execPath}' generate.cjs ${linesPerSecond}`;
   writeFileSync(join(cwd, 'Procfile'), ['a', 'b', 'c'].map((name) => `${name}: ${command}\n`).join(''));
 });
 afterAll(() => {

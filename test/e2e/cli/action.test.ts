@@ -67,7 +67,7 @@ it.each([
   ['SIGINT', 130],
 ] as const)('passes %s on, and shows the report of the cancelled run', async (signal, code) => {
   const clusterctl = join(folder, 'clusterctl');
-  const program = `#!${process.execPath}
+  const program = `#!/usr/bin/env node
     const timer = setTimeout(() => {}, 60_000);
     process.on('${signal}', () => {
       require('node:fs').writeFileSync('cancelled/summary.md', 'interrupted by ${signal}');

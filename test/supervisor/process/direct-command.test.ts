@@ -70,7 +70,7 @@ describe('a command of plain words', () => {
   it('is left to the shell if its program is a script without `#!`, which not every system starts', () => {
     expect(directCommand('bare', folder, `${folder}/bin`)).toBe(null);
     expect(directCommand('./bin/bare', folder, '')).toBe(null);
-    expect(directCommand(process.execPath, folder, '')?.file).toBe(process.execPath);
+    expect(directCommand('/usr/bin/env', folder, '')?.file).toBe('/usr/bin/env');
   });
 
   it('is left to the shell, and its words, if there is no such program', () => {
