@@ -16,12 +16,22 @@ const write = `for (let at = 0; at < ${puts}; at++) {
   if (!answer.ok) throw new Error(await answer.text());
 }`;
 
+/** strace can abort with this error if a process exits while it is being stopped. The trace is incomplete then. */
+const abortedTrace = /^strace: ptrace\(PTRACE_LISTEN,/m;
+const attemptsMax = 3;
+
 /** Resolves to the number of syncs of a program and all its children. */
 async function syncsOf(...words: string[]): Promise<number> {
-  const folder = scratchFolder();
   const calls = 'trace=fsync,fdatasync,sync,syncfs,sync_file_range,msync';
-  await execa('strace', ['-f', '--seccomp-bpf', '-e', calls, '-o', 'trace', ...words], { cwd: folder });
-  return readFileSync(join(folder, 'trace'), 'utf8').match(/sync\w*\(/g)?.length ?? 0;
+  for (let attempt = 1; ; attempt++) {
+    const cwd = scratchFolder();
+    const flags = ['-f', '--seccomp-bpf', '-e', calls, '-o', 'trace'];
+    const { exitCode, stderr, all } = await execa('strace', [...flags, ...words], { cwd, reject: false, all: true });
+    if (abortedTrace.test(stderr) && attempt < attemptsMax) continue;
+
+    expect(exitCode, all).toBe(0);
+    return readFileSync(join(cwd, 'trace'), 'utf8').match(/sync\w*\(/g)?.length ?? 0;
+  }
 }
 
 describe.skipIf(programOnPath('strace') === null)('syncs (needs strace)', () => {
