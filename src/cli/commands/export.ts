@@ -90,6 +90,11 @@ async function planExport(options: RunOptions, variables: readonly Variable[]): 
   return planWithConfig({ ...options, basePort: defaultBasePort }, variables, reader);
 }
 
+/** Another default would give existing exports new, empty volumes. */
+const sharedProjectHint =
+  'hint: the Compose project is named app, and projects with one name share their containers and volumes: ' +
+  'give a new export its own name with --app';
+
 /** The location, `--log` and `--snapshot` are relative to the user's working folder, not to `--basedir`. */
 async function exportFiles(invocation: OwnInvocation): Promise<number> {
   const { words, flags, from } = invocation;
@@ -133,6 +138,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
       ...written.map((file) => `writing ${file}`),
       ...removed.map((file) => `removing ${file}`),
     ]);
+    if (format === 'compose' && flags.app === null) complain(sharedProjectHint);
     generated.value.prepare?.();
     return exitCode.ok;
   } catch (error) {

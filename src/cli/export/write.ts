@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type ExportFile, signature } from '../../supervisor/export/application.ts';
 import { changeWarnings, membershipProblem } from '../../supervisor/export/changes.ts';
+import { isNamedByExport, markedText, originOf } from '../../supervisor/export/own-files.ts';
 import { makeFolder } from '../../supervisor/make-folder.ts';
 
 /** One of our own files has its signature within this many bytes. */
@@ -42,8 +43,10 @@ export function writeExport(
   makeFolder(folder);
   const ours = signature(format, app);
   const present = readdirSync(folder, { withFileTypes: true });
-  const isOurs = (entry: Dirent) =>
-    entry.isFile() && readStart(join(folder, entry.name), signatureWithin).includes(ours);
+  const isOurs = (entry: Dirent): boolean => {
+    const text = entry.isFile() ? readStart(join(folder, entry.name), signatureWithin).toString() : '';
+    return text.includes(ours) && originOf({ name: entry.name, text }, ours) !== 'copy';
+  };
   const names = new Set(files.map((file) => file.name));
   const foreign = present.filter((entry) => names.has(entry.name) && !isOurs(entry));
   const unreplaceable = force ? foreign.filter((entry) => entry.isDirectory()) : foreign;
@@ -56,9 +59,13 @@ export function writeExport(
     );
   }
 
-  const earlier = present
+  const signed = present
     .filter((entry) => (names.has(entry.name) || entry.name.startsWith(app)) && isOurs(entry))
     .map(({ name }) => ({ name, text: readFileSync(join(folder, name), 'utf8') }));
+  const earlier = signed.filter(
+    (file) => names.has(file.name) || originOf(file, ours) === 'export' || isNamedByExport(format, file, signed),
+  );
+  const kept = signed.filter((file) => !earlier.includes(file)).map(({ name }) => join(folder, name));
   const problem = force ? null : membershipProblem(earlier, files);
   if (problem !== null) {
     return err([
@@ -67,9 +74,10 @@ export function writeExport(
     ]);
   }
 
-  for (const { name, text, isSecret } of files) {
+  for (const file of files) {
+    const { name, isSecret } = file;
     const fresh = join(folder, `.${name}.${process.pid}`);
-    writeFileSync(fresh, text, { flag: 'wx', mode: isSecret === true ? 0o600 : mode });
+    writeFileSync(fresh, markedText(file, ours), { flag: 'wx', mode: isSecret === true ? 0o600 : mode });
     renameSync(fresh, join(folder, name));
   }
   const removed = earlier.filter(({ name }) => !names.has(name)).map(({ name }) => join(folder, name));
@@ -77,7 +85,10 @@ export function writeExport(
   return ok({
     written: files.map(({ name }) => join(folder, name)),
     removed,
-    warnings: changeWarnings(format, earlier, files),
+    warnings: [
+      ...changeWarnings(format, earlier, files),
+      ...kept.map((file) => `${file} is kept, because it may be your copy of an exported file: delete it if it is not`),
+    ],
   });
 }
 

@@ -92,7 +92,7 @@ export function restartsWhen({ restart, finishes }: Unit): RestartPolicy['when']
   return finishes && restart.when === 'always' ? 'on-failure' : restart.when;
 }
 
-/** Says in a file who wrote it, so that a later export can tell its own files from others. */
+/** Says in a file who wrote it. own-files.ts adds which file it was written to. */
 export function signature(format: string, app: string): string {
   return `Written by clusterctl export ${format} for ${app}: the next export replaces it.`;
 }

@@ -223,6 +223,45 @@ describe('clusterctl export', () => {
     expect(readdirSync(join(folder, 'out')).sort()).toEqual(['shop-own.service', 'shop-web.1.service', 'shop.target']);
   });
 
+  it.each([
+    ['systemd', 'app-web.1.service'],
+    ['upstart', 'app-web-1.conf'],
+    ['launchd', 'app-web-1.plist'],
+    ['kubernetes', 'app-web.yaml'],
+    ['compose', 'app-web.env'],
+  ])(
+    "for %s, removes its own files and keeps the user's copies, also after an export of 0.9.0",
+    async (format, file) => {
+      write('.env', 'SECRET=1\n');
+      const flags = ['kubernetes', 'compose'].includes(format) ? ['--image', 'shop'] : [];
+      for (const isOld of [false, true]) {
+        const out = join(folder, `out-${isOld}`);
+        write('Procfile', 'web: true\ndb: true\n');
+        expect((await run('export', format, out, ...flags)).code).toBe(0);
+        for (const name of isOld ? readdirSync(out) : [])
+          writeFileSync(join(out, name), readFileSync(join(out, name), 'utf8').replace(/ File \w{8}\./, ''));
+        const copies = [`${file}.bak`, file.replace('web', 'tls')];
+        for (const copy of copies) writeFileSync(join(out, copy), readFileSync(join(out, file)));
+
+        write('Procfile', 'db: true\n');
+        const { code, stderr } = await run('export', format, out, ...flags);
+        expect(code, stderr).toBe(0);
+        expect(
+          readdirSync(out)
+            .filter((name) => /web|tls/.test(name))
+            .sort(),
+        ).toEqual(copies.sort());
+        expect(stderr.includes('may be your copy')).toBe(isOld);
+        expect(stderr).not.toMatch(/kubectl delete.*(?:bak|tls)/);
+      }
+    },
+  );
+
+  it('says that Compose projects with one name share their volumes, unless --app names one', async () => {
+    expect((await run('export', 'compose', 'a', '--members', '1')).stderr).toMatch(/hint: .*volumes.*--app/);
+    expect((await run('export', 'compose', 'b', '--members', '1', '--app', 'app')).stderr).toBe('');
+  });
+
   it('says what to do about a folder that cannot be written to', async () => {
     write('Procfile', 'web: true\n');
     const { code, stderr } = await run('export', 'systemd', 'Procfile/out');

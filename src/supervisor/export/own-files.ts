@@ -1,0 +1,59 @@
+/**
+ * Tells the files of an earlier export from the user's copies of them. Pure.
+ *
+ * A copy has the signature too, so the signature is followed by a digest of the file's name. `app-tls.yaml`, copied from
+ * `app-etcd.yaml`, then has the digest of the wrong name. The name itself may contain `--`, which ends an XML comment.
+ */
+import { createHash } from 'node:crypto';
+import type { ExportFile } from './application.ts';
+
+const nameMark = /^ File ([\da-f]{8})\./;
+
+/** Returns the text of the file, with the digest of its name after the signature. */
+export function markedText({ name, text }: ExportFile, signature: string): string {
+  return text.replace(signature, () => `${signature} File ${digestOf(name)}.`);
+}
+
+/** Says whether a text that has the signature was written under this name. Releases up to 0.9.0 wrote no digest. */
+export function originOf({ name, text }: ExportFile, signature: string): 'export' | 'copy' | 'unmarked' {
+  const [, digest] = nameMark.exec(text.slice(text.indexOf(signature) + signature.length)) ?? [];
+  if (digest === undefined) return 'unmarked';
+  return digest === digestOf(name) ? 'export' : 'copy';
+}
+
+/** Whether the `signed` files of an export without digests show that it wrote a file of this name. */
+export function isNamedByExport(format: string, { name, text }: ExportFile, signed: readonly ExportFile[]): boolean {
+  const stem = name.replace(/\.[^.]*$/, '');
+  const linesOf = (file: Pick<ExportFile, 'text'>): readonly string[] =>
+    file.text.split('\n').map((line) => line.trim());
+  const anyHas = (line: string): boolean => signed.some((file) => linesOf(file).includes(line));
+
+  switch (format) {
+    case 'systemd':
+      return anyHas(`Wants=${name}`);
+    case 'launchd':
+      return name.endsWith('.plist') && /<key>Label<\/key>\s*<string>([^<]*)/.exec(text)?.[1] === stem;
+    case 'upstart': {
+      const isInstance =
+        /-\d+$/.test(stem) && linesOf({ text }).includes(`stop on stopping ${stem.replace(/-\d+$/, '')}`);
+      return name.endsWith('.conf') && (isInstance || anyHas(`stop on stopping ${stem}`));
+    }
+    case 'compose':
+      return signed.some((file) => file.name === 'compose.yaml' && file.text.split(/[\s"':/]+/).includes(name));
+    case 'kubernetes': {
+      const kind = /\.(?:secret|snapshot)$/.test(stem) ? 'Secret' : '(?:StatefulSet|Deployment|Job)';
+      const [, object] = new RegExp(`^kind: "?${kind}"?\\nmetadata:\\n +name: "?([^"\\n]+)`, 'm').exec(text) ?? [];
+      const asLabel = (words = ''): string => words.toLowerCase().replace(/[^a-z\d]+/g, '-');
+      return (
+        name.endsWith('.yaml') &&
+        asLabel(object?.replace(/(?<=\.snapshot)-\d+$/, '')) === asLabel(stem.replace(/\.secret$/, ''))
+      );
+    }
+    default:
+      return false;
+  }
+}
+
+function digestOf(name: string): string {
+  return createHash('sha256').update(name).digest('hex').slice(0, 8);
+}
