@@ -46,6 +46,8 @@ export interface ContainerData {
   readonly process: string;
   readonly type: 'container' | 'volume' | 'folder';
   readonly name: string;
+  /** Present if a second run would be refused while this one has the volume or folder. */
+  readonly isExclusive?: true;
 }
 
 export function peersIn({ participants }: Topology, group: string): readonly Participant[] {

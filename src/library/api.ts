@@ -313,7 +313,8 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Variables for other programs: CLUSTERCTL_ENDPOINTS, CLUSTERCTL_PORT_…, and CLUSTERCTL_RUN, which makes clusterctl's
    * commands act on this cluster. With `tls` also ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY. If this program has
-   * inherited ETCDCTL_ENDPOINTS, that variable is included with the endpoints of this cluster.
+   * inherited ETCDCTL_ENDPOINTS, that variable is included with the endpoints of this cluster. While another server
+   * listens on port 2379, it also has a PATH on which a plain `etcdctl` reaches this cluster.
    */
   readonly env: Readonly<Record<string, string>>;
 

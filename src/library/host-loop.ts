@@ -13,7 +13,6 @@ import { etcdOptionOf } from '../run/process-endpoint.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Resets } from '../run/reset.ts';
 import type { Run } from '../run/run.ts';
-import { callerEnv } from '../run/sharing/test-env.ts';
 import { notRestorable, restoreMembers } from '../run/snapshot.ts';
 import { besideRunEnv } from '../run/variables.ts';
 import { controlFolder, socketPath } from '../supervisor/control/path.ts';
@@ -160,8 +159,10 @@ async function becomeReady(
     report(notRestorable(snapshot ?? '', restored.error.text));
     return err('bad-snapshot');
   }
+  await run.watchDevelopment('warn', null);
   await run.start();
   const ready = await untilReady(run, readyWithinMs);
+  await run.calls.look();
   if (!ready.ok) report(`${ready.error.reason}\n${ready.error.words}`);
   else if (run.hasControl) return ok(await readyMessage(run, stateDir));
   return err('not-ready');
@@ -178,7 +179,7 @@ async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady,
     members: await membersOf(specs),
     load: await firstCluster(run),
     tls,
-    variables: { ...besideRunEnv(specs, stateDir), ...callerEnv(specs, run) },
+    variables: { ...besideRunEnv(specs, stateDir), ...run.callerEnvironment() },
   };
 }
 
@@ -194,7 +195,7 @@ async function dataDirOf(spec: ProcessSpec): Promise<string | null> {
   if (!runsEtcdMember(spec.command)) return null;
   const given = (await etcdOptionOf(spec))('data-dir');
   // The shell may work out the path, as in $(pwd)/data.
-  return given === null || /[$`]/.test(given) ? null : resolve(spec.cwd, given);
+  return !given || /[$`]/.test(given) ? null : resolve(spec.cwd, given);
 }
 
 /** Resolves when the program has the reply, or is gone. */

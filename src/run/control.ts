@@ -39,6 +39,7 @@ import { needsProcess } from './in-process.ts';
 import type { ControlOptions, RunOptions } from './options.ts';
 import type { WatchedRun } from './ready.ts';
 import type { Report } from './report.ts';
+import { holdingsOf } from './sharing/holdings.ts';
 import { watchStarts } from './watch-starts.ts';
 
 const role = /^(?:leader|follower|random)$|^(?:leader|follower|used-by):/;
@@ -184,6 +185,8 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       }
       if (request.command === 'environment')
         return { ok: true, status: status(), environment: runEnvironment(run.options) };
+      if (request.command === 'holdings')
+        return { ok: true, status: status(), holdings: await holdingsOf(supervisor.processes) };
       if (request.command === 'ports') {
         const [undeclared] = await Promise.all([run.undeclared(), observer.ports.scan(), run.services.refresh(0)]);
         const current = { ...status(), ...(undeclared.length > 0 && { undeclared }) };
@@ -263,8 +266,8 @@ async function onPort(
   const token = file.ok ? (isKept ? readOrMakeToken : renewToken)(file.value) : file;
   if (!token.ok) throw new Error(token.error);
   const answer: Handler['answer'] = async (request) =>
-    request.command === 'environment'
-      ? err('environment is available only on the control socket')
+    request.command === 'environment' || request.command === 'holdings'
+      ? err(`${request.command} is available only on the control socket`)
       : handler.answer(request);
   const server = await ControlServer.listenTcp(host, port, token.value, { ...handler, answer });
   const shown = host.includes(':') ? `[${host}]` : host;

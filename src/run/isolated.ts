@@ -12,7 +12,6 @@ import { declaredPorts, portsOf } from '../supervisor/config/ports.ts';
 import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { controlFolder } from '../supervisor/control/path.ts';
 import { commandOption, runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
-import { portOffsetMax } from '../supervisor/etcd/members.ts';
 import { historyFolder } from '../supervisor/history/files.ts';
 import type { Spec } from '../supervisor/plan.ts';
 import { claimPort, releasePort } from '../supervisor/ports/claims.ts';
@@ -62,11 +61,6 @@ function newStateDir(): string {
   return mkdtempSync(join(tmpdir(), 'clusterctl-run-'));
 }
 
-/** Returns where new clusters begin to look for ports. */
-export function isolatedPortStart(): number {
-  return 10 * randomInt(portOffsetMax / 100, portOffsetMax / 20);
-}
-
 /**
  * Returns the variables that give an etcd a data folder of its own, unless it names one. By default etcd would use one beside the Procfile,
  * with whatever the last run has left there. Its log is in that folder too, unless `meant`, the variables of this very run, say where.
@@ -114,7 +108,7 @@ export async function takenFixedPorts(config: Config, specs: readonly Spec[]): P
   const taken = owners.size === 0 ? [] : await system.listening([...owners.keys()]);
   return taken.map(
     (port) =>
-      `${owners.get(port)}: its fixed port ${port} is in use${holderText(port)}: free the port, or remove the fixed port from clusterctl.yaml`,
+      `${owners.get(port)}: its fixed port ${port} is in use${holderText(port)}: stop that server first, as with clusterctl stop if it is that of development`,
   );
 }
 

@@ -4,7 +4,6 @@ import { moveMember } from '../supervisor/etcd/cluster-state.ts';
 import { joiningEnv } from '../supervisor/etcd/members.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { SourceFiles } from './files.ts';
-import { isolatedPortStart } from './isolated.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
 import { portOptions } from './planned-specs.ts';
 
@@ -19,8 +18,7 @@ interface MovingRun {
 /** The members use the new address from their next start on. Other processes keep their variables, as if these were their configuration. */
 export async function giveNewAddress(name: string, run: MovingRun): Promise<Result<void, string>> {
   const { options, processes, files, ports } = run;
-  const choice = options.isIsolated ? { start: isolatedPortStart(), known: null } : portOptions(options);
-  const members = await moveMember(stateDirOf(options), name, ports, choice);
+  const members = await moveMember(stateDirOf(options), name, ports, portOptions(options));
   if (!members.ok) return members;
   for (const process of processes.filter(({ spec }) => members.value.includes(spec.name))) {
     const next = await files.again(process.spec.name);

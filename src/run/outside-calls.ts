@@ -1,4 +1,5 @@
 /** Finds the open connections from the processes of a run to servers outside it. */
+import type { EnvironmentTable } from '../base/system/api.ts';
 import { system } from '../base/system/system.ts';
 import { sharedTable } from '../supervisor/process/parts.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
@@ -9,12 +10,7 @@ import type { OutsideCall } from '../supervisor/services/undeclared.ts';
 export async function openOutsideCalls(processes: readonly SupervisedProcess[]): Promise<readonly OutsideCall[]> {
   const listeners = await system.listeners();
   if (listeners === null) return [];
-  const table = sharedTable();
-  const callers = new Map(
-    processes.flatMap(({ spec, group, isDown }) =>
-      isDown ? [] : (group?.findParts(table) ?? []).map((pid) => [pid, spec.name] as const),
-    ),
-  );
+  const callers = namesByPid(processes, sharedTable());
   // The relay is a thread of this process.
   const pids = [process.pid, ...callers.keys()];
   const connections = system.connections(pids);
@@ -25,4 +21,23 @@ export async function openOutsideCalls(processes: readonly SupervisedProcess[]):
     const isInside = ownPorts.has(port) && isOfThisMachine(host);
     return caller === undefined || isInside || listening.has(localPort) ? [] : [{ caller, host, port }];
   });
+}
+
+/** Resolves to all open connections of these processes, also to each other. Does not block on macOS. */
+export async function openCalls(processes: readonly SupervisedProcess[]): Promise<readonly OutsideCall[]> {
+  const callers = namesByPid(processes, await system.environments());
+  const connections = callers.size === 0 ? [] : ((await system.connectionsAndAttempts([...callers.keys()])) ?? []);
+  return connections.map(({ pid, remoteHost: host, remotePort: port }) => ({
+    caller: callers.get(pid) ?? '',
+    host,
+    port,
+  }));
+}
+
+function namesByPid(processes: readonly SupervisedProcess[], table: EnvironmentTable): ReadonlyMap<number, string> {
+  return new Map(
+    processes.flatMap(({ spec, group, isDown }) =>
+      isDown ? [] : (group?.findParts(table) ?? []).map((pid) => [pid, spec.name] as const),
+    ),
+  );
 }

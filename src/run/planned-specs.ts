@@ -1,5 +1,6 @@
 /** Works out what the options choose to run: entries of the Procfile, or members of a generated cluster. */
 
+import { randomInt } from 'node:crypto';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -8,7 +9,7 @@ import { withDependencies } from '../supervisor/dependency-order.ts';
 import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervisor/etcd/cluster-state.ts';
 import { commandOption, runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
-import { type GeneratedCluster, type PeerLinks, peerScheme } from '../supervisor/etcd/members.ts';
+import { type GeneratedCluster, type PeerLinks, peerScheme, portOffsetMax } from '../supervisor/etcd/members.ts';
 import { countOf, type Formation } from '../supervisor/formation.ts';
 import {
   autoBasePortMin,
@@ -249,8 +250,10 @@ export function basePortIn(
   return /^\d{1,5}$/.test(text) ? Number(text) : null;
 }
 
-/** Returns what the options say about the ports of new clusters. */
-export function portOptions({ clientPort }: Pick<RunOptions, 'clientPort'>): PortOptions {
+/** Returns what the options say about the ports of new clusters and members. A test stays away from those of development. */
+export function portOptions({ clientPort, isIsolated }: Pick<RunOptions, 'clientPort' | 'isIsolated'>): PortOptions {
+  if (isIsolated)
+    return { first: clientPort, start: 10 * randomInt(portOffsetMax / 100, portOffsetMax / 20), known: null };
   return { first: clientPort, start: 0, known: knownClustersFolder(process.env) };
 }
 

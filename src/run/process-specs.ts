@@ -32,7 +32,7 @@ import { generatedEnv, makeCertificates } from './certificates.ts';
 import type { Etcds } from './etcds.ts';
 import { asObject } from './in-process.ts';
 import { plannedParticipant } from './inventory.ts';
-import { isolatedData, isolatedPortStart } from './isolated.ts';
+import { isolatedData } from './isolated.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
@@ -162,8 +162,9 @@ async function admitted(
   const all = prepared.map(({ process }) => process);
   const accepted: Prepared[] = [];
   const refusals: string[] = [];
+  await sharing.survey(all);
   for (const one of prepared) {
-    const inTest = withTestEnv(one.process, one.spec, all, plan, (text) => sharing.warnOnce(text));
+    const inTest = withTestEnv(one.process, one.spec, all, plan, sharing);
     const process = await sharing.admit(inTest, starting.includes(one.spec));
     if (process.ok) accepted.push({ ...one, process: process.value });
     else refusals.push(process.error);
@@ -203,10 +204,8 @@ async function clustersFor(
   { fabric, ports }: RunResources,
 ): Promise<Result<ReadonlyMap<string, GeneratedCluster>, string>> {
   const stateDir = stateDirOf(options);
-  const portChoice = { ...portOptions(options), ofRun: ports };
-  const found = options.isIsolated ? { ...portChoice, start: isolatedPortStart(), known: null } : portChoice;
   const links = { route: fabric.route, tls: options.tls };
-  const clusters = await clustersOf(specs, stateDir, starting, links, found);
+  const clusters = await clustersOf(specs, stateDir, starting, links, { ...portOptions(options), ofRun: ports });
   if (!clusters.ok) return clusters;
   const all = [...clusters.value.values()];
   for (const { members } of all) for (const { clientPort } of members) ports.add(clientPort);

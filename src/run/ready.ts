@@ -59,7 +59,14 @@ export async function untilReady(
     const { processes, stopping, downServices } = run.supervisor;
     const readiness = readinessNow(only ?? processes);
     if (run.refusal != null) return ok(err({ type: 'failed', reason: 'the test was refused', words: '' }));
-    if (readiness.type === 'ready') return ok(ok(undefined));
+    if (readiness.type === 'ready') {
+      // A script without a ready check has called its client by now.
+      const unchecked = (only ?? processes).filter(({ spec }) => spec.ready.type === 'started');
+      const isStarting = await Promise.all(unchecked.map((process) => process.isStartingContainer()));
+      const starting = unchecked[isStarting.indexOf(true)];
+      if (starting !== undefined) return err(`${starting.spec.name} is starting its container`);
+      return run.refusal == null && readinessNow(only ?? processes).type === 'ready' ? ok(ok(undefined)) : poll();
+    }
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
     // With a restart policy, a removed member exits again and again.
     const exited = (only ?? processes).filter((one) => one.exit !== null && !one.wasReady && !examined.has(one));

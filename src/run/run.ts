@@ -32,7 +32,7 @@ import type { Exit, Signal } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { serviceParticipant } from '../supervisor/services/service.ts';
-import { undeclaredAddresses } from '../supervisor/services/undeclared.ts';
+import { type OutsideCall, undeclaredAddresses } from '../supervisor/services/undeclared.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
 import { renewedCertificates } from './certificates.ts';
 import { chooseEtcd } from './choose-etcd.ts';
@@ -43,7 +43,7 @@ import { SourceFiles } from './files.ts';
 import { openHistory } from './history.ts';
 import { giveNewAddress } from './move-member.ts';
 import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
-import { openOutsideCalls } from './outside-calls.ts';
+import { openCalls, openOutsideCalls } from './outside-calls.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { settingsEnv } from './process-settings.ts';
@@ -54,7 +54,8 @@ import { explainRemovals } from './removed-members.ts';
 import type { Report } from './report.ts';
 import type { OpenResources } from './resources.ts';
 import { RunLogs } from './run-logs.ts';
-import { commandEnv } from './sharing/test-env.ts';
+import { CallWatch } from './sharing/call-watch.ts';
+import { callerEnv, commandEnv } from './sharing/test-env.ts';
 import { unreachedVariables } from './unreached-variables.ts';
 import { runVariable } from './variables.ts';
 
@@ -84,6 +85,8 @@ export class Run {
   readonly requests = new Activity();
   /** Why the run has stopped itself: one of its processes would share data or a port with development. */
   refusal: string | null = null;
+  /** Notices calls to the development copies of a test's entries, once `watchDevelopment` has been called. */
+  readonly calls: CallWatch;
   readonly #plan: RunPlan;
   readonly #report: Report;
   readonly #resources: OpenResources;
@@ -154,12 +157,19 @@ export class Run {
         started: (spec, pid) => this.#started(spec, pid),
         exited: (spec, exit) => this.#exited(spec, exit),
         mayStart: () => this.#mayStart(),
+        admitsRequest: (process, request) =>
+          resources.sharing.admitsRequest(process, request, this.supervisor.processes),
         changed: () => this.#changed(),
         // Nothing else would ever heal a cluster that runs elsewhere, so that gets all the time that it needs.
         ending: () => (remote === null ? healBeforeEnd(this.faults) : this.faults.close()),
       },
     );
     resources.sharing.onRefused = (reason) => this.#refuse(reason);
+    this.calls = new CallWatch(resources.sharing.copies, {
+      processes: () => this.supervisor.processes,
+      services: () => resources.services.declared,
+      calls: async () => [...(await this.#tappedCalls()), ...(await openCalls(this.supervisor.processes))],
+    });
     resources.services.onChanged = () => this.#servicesChanged();
     this.supervisor.servicesChanged(resources.services.facts);
     this.observer.watch(() => this.supervisor.processes);
@@ -235,16 +245,28 @@ export class Run {
   async undeclared(): Promise<readonly UndeclaredAddress[]> {
     if (this.relay === null) return [];
     const { processes } = this.supervisor;
-    const tapped = await this.#resources.proxy.ask('outsideCalls');
-    const calls = [
-      ...(tapped.ok ? tapped.value.filter(({ caller }) => caller !== observedCaller) : []),
-      ...(await openOutsideCalls(processes)),
-    ];
+    const calls = [...(await this.#tappedCalls()), ...(await openOutsideCalls(processes))];
     return undeclaredAddresses(
       calls,
       this.participants,
       processes.map(({ spec }) => spec),
     );
+  }
+
+  /** Resolves to the connections to servers outside the run that the tap has seen. */
+  async #tappedCalls(): Promise<readonly OutsideCall[]> {
+    const tapped = this.relay === null ? null : await this.#resources.proxy.ask('outsideCalls');
+    return tapped?.ok ? tapped.value.filter(({ caller }) => caller !== observedCaller) : [];
+  }
+
+  /**
+   * Call this in a test. If it reaches the development copy of one of its entries, it gets a warning, or is refused:
+   * a scenario's faults would miss that server. `env` is the environment of its commands; null leaves out the hints.
+   */
+  async watchDevelopment(reaction: 'warn' | 'refuse', env: EnvironmentVariables | null): Promise<void> {
+    const { sharing } = this.#resources;
+    await sharing.advise(env);
+    await this.calls.begin((text) => (reaction === 'warn' ? sharing.warnOnce(text) : this.#refuse(text)));
   }
 
   get groups(): Groups {
@@ -385,7 +407,13 @@ export class Run {
   /** Returns `env`, changed so that etcdctl and clusterctl reach this run, which is a test. */
   commandEnvironment(env: EnvironmentVariables): EnvironmentVariables {
     const specs = this.supervisor.processes.map(({ spec }) => spec);
-    return commandEnv(env, specs, this.#plan);
+    return commandEnv(env, specs, this.#plan, this.#resources.sharing);
+  }
+
+  /** Returns the variables that do the same for the programs that a user of the library starts. */
+  callerEnvironment(): Readonly<Record<string, string>> {
+    const specs = this.supervisor.processes.map(({ spec }) => spec);
+    return callerEnv(specs, this.#plan, this.#resources.sharing);
   }
 
   /** Calls `listener` whenever a process exits. Its state is then still `running`, unless it was being stopped. */
@@ -425,6 +453,7 @@ export class Run {
     for (const fault of this.remote?.faults.unhealed ?? []) this.#report(fault);
     if (this.faults.absentMembers.length > 0) this.#warnOfMissingMembers();
     clearInterval(this.#reconciling);
+    await this.calls.close();
     await (await this.#opening)?.close();
     this.#logs.endObserving();
     this.observer.close();

@@ -5,6 +5,7 @@ import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
 import { type Change, Commands, type Requester, type RunFiles, type Warn } from './commands.ts';
 import { ClientShims } from './containers/client-shims.ts';
+import type { ContainerRequest } from './containers/owned-containers.ts';
 import type { ControlRequest } from './control/protocol.ts';
 import type { ServiceFacts } from './observe/model.ts';
 import type { LogChannel } from './output/log-mux.ts';
@@ -65,6 +66,8 @@ export interface RunWatcher {
   changed(): void;
   /** Called at each change, before waiting processes start. False keeps them waiting. */
   mayStart?(): boolean;
+  /** A client's request about a container is held until this resolves. False drops it. Must not reject. */
+  admitsRequest?(process: SupervisedProcess, request: ContainerRequest): Promise<boolean>;
   /**
    * All processes are about to be stopped. They get their signal when the promise resolves, or at once if it is null.
    */
@@ -194,6 +197,7 @@ export class Supervisor {
         onGone: (groupId) => this.#guard.groupOver(groupId),
         onEnded: (exit, wanted, again) => this.#ended(spec.name, exit, wanted, again),
         onChanged: () => this.#changed(),
+        onContainerRequest: async (request) => (await this.#watcher.admitsRequest?.(created, request)) ?? true,
       },
     );
     return created;

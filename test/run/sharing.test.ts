@@ -20,8 +20,12 @@ import { isolatedRun } from '../../src/run/isolated.ts';
 import { openRun } from '../../src/run/open-run.ts';
 import { defaultOptions, type RunOptions } from '../../src/run/options.ts';
 import { planRun } from '../../src/run/plan.ts';
+import { portOptions } from '../../src/run/planned-specs.ts';
 import type { Run } from '../../src/run/run.ts';
 import { followingEndpoints } from '../../src/run/sharing/etcdctl-env.ts';
+import { defaultEndpointsOf } from '../../src/run/sharing/run-addresses.ts';
+import { callerEnv } from '../../src/run/sharing/test-env.ts';
+import type { ProcessSpec } from '../../src/supervisor/process/spec.ts';
 import { freePorts } from '../support/ports.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -122,6 +126,7 @@ describe.each<[string, () => RunOptions]>([
     ['a quoted variable in a flag', { Procfile: `db: ${etcd} --data-dir="$PROJECT"/data` }, database],
     ['a later command of the line', { Procfile: 'db: mkdir -p data && nice bin/etcd --data-dir data' }, database],
     ['--wal-dir', { Procfile: `db: ${etcd} '--wal-dir=my wal'` }, `my wal/${segment}`],
+    ['an empty --data-dir', { Procfile: `db: ${etcd} --data-dir "$DATA"`, '.env': 'DATA=' }, 'db.etcd/member/snap/db'],
     ['an inline ETCD_DATA_DIR', { Procfile: `db: ETCD_DATA_DIR=$PROJECT/data ${etcd}` }, database],
     ['ETCD_DATA_DIR in .env', { Procfile: `db: ${etcd}`, '.env': 'ETCD_DATA_DIR=data' }, database],
     ['a config file', { Procfile: 'db: etcd --config-file e.yml', 'e.yml': `${etcdConfig}data-dir: data` }, database],
@@ -236,6 +241,7 @@ describe.each<[string, () => RunOptions]>([
       false,
       { Procfile: 'db: sh db.sh', 'clusterctl.yaml': `processes: { db: { etcd: { endpoint: "${url}" } } }` },
     ],
+    ['a proxy', false, { Procfile: `proxy: etcd grpc-proxy start --listen-addr 127.0.0.1:${clientPort}` }],
     ['a service', true, { Procfile: 'web: true', 'clusterctl.yaml': `services: { db: "${url}" }` }],
   ])('sends no request to a live server at the address of %s, and runs: %s', async (_, isAccepted, files) => {
     const onData = vi.fn();
@@ -281,6 +287,23 @@ describe.each<[string, () => RunOptions]>([
       );
     });
 
+    it('leads etcdctl to the first of two clusters', async () => {
+      const member = (name: string, port: number, cluster: string): string =>
+        `${name}: etcd --name ${name} --listen-client-urls http://127.0.0.1:${port} --listen-peer-urls unix://${name}:0 --initial-cluster ${cluster}`;
+      const [a = 0, b = 0, c = 0] = await freePorts(3);
+      const first = 'a=http://a:1,c=http://c:1';
+      write({
+        Procfile: [member('a', a, first), member('b', b, 'b=http://b:1'), member('c', c, first), 'web: true'].join(
+          '\n',
+        ),
+      });
+      const run = await openTest();
+
+      for (const env of [envOf(run, 'web'), run?.commandEnvironment(process.env)])
+        expect(reached(env)).toBe(`http://127.0.0.1:${a},http://127.0.0.1:${c}`);
+      expect(envOf(run, 'web')?.['CLUSTERCTL_ENDPOINTS']?.split(',')).toHaveLength(3);
+    });
+
     it('leaves etcdctl alone in a run without etcd', async () => {
       write({ Procfile: 'web: true' });
       expect(reached(envOf(await openTest(), 'web'))).toBe(source === 'nothing' ? 'unset' : 'dev:1');
@@ -294,6 +317,87 @@ it('a test keeps CLUSTERCTL_ENDPOINTS of .env with a warning, and still leads et
   expect(printed).toContain("bypass the test's cluster");
   expect(env?.['CLUSTERCTL_ENDPOINTS']).toBe('dev:1');
   expect(reached(env)).toBe(url);
+});
+
+it('a test keeps the address of a balancer with a ready check, and says once when it replaces another', async () => {
+  const [port] = await freePorts(1);
+  const balancer = `127.0.0.1:${port}`;
+  write({ Procfile: `db: ${etcd}\nlb: true\nweb: true`, '.env': `ETCDCTL_ENDPOINTS=${balancer}` });
+  expect(reached(envOf(await open((await isolatedRun(defaultOptions)).options), 'web'))).toBe(url);
+  expect(printed).toMatch(new RegExp(`^hint: ETCDCTL_ENDPOINTS=${balancer} is not an address of the test.*\n$`));
+
+  write({ 'clusterctl.yaml': `processes: { lb: { ready: { port: ${port} } } }` });
+  expect(reached(envOf(await open((await isolatedRun(defaultOptions)).options), 'web'))).toBe(balancer);
+  expect(printed).toBe('');
+});
+
+describe('port 2379', () => {
+  const member = { name: 'db', command: 'etcd', env: {}, port: null, ready: { type: 'started' }, endpoint: { url } };
+  const proxy = {
+    ...member,
+    name: 'proxy',
+    command: 'etcd grpc-proxy start --listen-addr=127.0.0.1:2379',
+    endpoint: null,
+  };
+  const specs = (...some: readonly object[]) => some as readonly ProcessSpec[];
+  const facts = (isDefaultPortTaken: boolean) => ({ isDefaultPortTaken, ofLaterClusters: [] });
+
+  it("stays etcdctl's default if a proxy of the test has it", () => {
+    expect(defaultEndpointsOf(specs(member, proxy), facts(false))).toBe('http://127.0.0.1:2379');
+    expect(defaultEndpointsOf(specs(member, { ...proxy, isManual: true }), facts(false))).toBe(url);
+    expect(defaultEndpointsOf(specs(member, proxy), facts(true))).toBe(url);
+    expect(defaultEndpointsOf(specs(proxy), facts(false))).toBe('');
+  });
+
+  it("gives cluster.env the shim's PATH only while another server has it", () => {
+    const envWith = (isTaken: boolean) =>
+      callerEnv(specs(member), { options: defaultOptions }, { etcdctl: facts(isTaken), warnOnce() {}, hintOnce() {} });
+    expect(envWith(false)).not.toHaveProperty('PATH');
+    expect(reached(envWith(true))).toBe(url);
+  });
+});
+
+it('scale takes the ports of a test from its own range', () => {
+  expect(portOptions({ clientPort: null, isIsolated: true }).start).toBeGreaterThan(0);
+  expect(portOptions({ clientPort: null, isIsolated: false }).start).toBe(0);
+});
+
+describe('the shim of etcdctl', () => {
+  let env: EnvironmentVariables | undefined;
+  beforeEach(async () => {
+    write({ Procfile: `db: ${etcd}\nweb: true` });
+    env = envOf(await open((await isolatedRun(defaultOptions)).options), 'web');
+  });
+
+  it.each([
+    ['continued lines', 'echo "[$ETCDCTL_ENDPOINTS]" \\\n\t--endpoints=own \\\n  "$@"'],
+    ['an unquoted $@', 'echo "[$ETCDCTL_ENDPOINTS]" --endpoints own $@'],
+    ['$* before other flags', 'echo "[$ETCDCTL_ENDPOINTS]" $* --cacert ca.pem --endpoints own'],
+  ])('sets no variable for a wrapper with %s', (_, line) => {
+    write({ 'bin/etcdctl': `#!/bin/sh\n${line}\n` });
+    expect(reached(env)).toMatch(/^\[\] /);
+  });
+
+  it("runs the user's program if the caller passes no PATH, and that of a script's own PATH otherwise", () => {
+    write({ 'bin/etcdctl': '#!/bin/sh\necho own\n', 'other/etcdctl': '#!/bin/sh\necho other\n' });
+    expect(reached(env, 'env -i "$(command -v etcdctl)" --endpoints x version')).toBe('own');
+    expect(reached(env, 'PATH="$(dirname "$(command -v etcdctl)"):$PWD/other:$PATH" etcdctl version')).toBe('other');
+  });
+
+  it('passes a lock on through a version manager that looks on the PATH again', () => {
+    const manager = `#!/bin/sh
+      echo >> calls; [ "$(wc -l < calls)" -lt 9 ] || exit 9
+      IFS=:
+      for folder in $PATH; do [ "$folder" != "$PWD/bin" ] && [ -x "$folder/etcdctl" ] && exec "$folder/etcdctl" "$@"; done`;
+    write({ 'bin/etcdctl': manager, 'system/etcdctl': '#!/bin/sh\necho "$ETCDCTL_ENDPOINTS $*"\n' });
+    const path = env?.['PATH']?.replace(':/usr/bin', `:${process.cwd()}/system:/usr/bin`);
+    expect(reached({ ...env, PATH: path }, 'etcdctl lock job true')).toBe(`${url} lock job true`);
+  });
+
+  it('stays on the PATH of the command of a lock', () => {
+    write({ 'bin/etcdctl': '#!/bin/sh\n[ "$1" != lock ] || { shift 3; exec "$@"; }\necho "[$ETCDCTL_ENDPOINTS]"\n' });
+    expect(reached(env, 'etcdctl lock job -- etcdctl lock inner -- etcdctl --endpoints x get a')).toBe('[]');
+  });
 });
 
 it('start leaves ETCDCTL_ENDPOINTS as it is', async () => {

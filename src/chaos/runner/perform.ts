@@ -171,6 +171,7 @@ class ScenarioRun {
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
       scenario: request.scenario,
       failsFast: request.failsFast ?? false,
+      calls: run.calls,
       warn: (text, line) => request.report(warning(text, line === undefined ? null : `${request.file}:${line}`)),
     });
     this.#load = new ScenarioLoad(request, this.#context);
@@ -243,6 +244,7 @@ class ScenarioRun {
 
   async #beforeFault(): Promise<string | null> {
     await this.#untilStarted();
+    await this.#run.calls.look();
     // A fault during another one is meant to meet a disturbed application.
     return this.#run.faults.faults().length > 0 ? null : (this.#etcdWaits?.beforeFault() ?? null);
   }
@@ -277,9 +279,13 @@ class ScenarioRun {
   }
 
   async #startAndRun(): Promise<void> {
+    await this.#run.watchDevelopment('refuse', this.#run.sharedEnvironment({}));
+    if (!this.#probes.areAdmitted()) return this.#check(inconclusive('start', 'the test was refused'));
     await this.#actions.prepare(this.#request.redactor);
     if (this.#followsEtcd) await this.#run.relay?.calls.followEtcdClients([...this.#context.members.keys()]);
     if (!(await this.#start())) return;
+    await this.#run.calls.look();
+    if (this.#run.refusal !== null) return this.#check(inconclusive('start', 'the test was refused'));
     const doubt = this.#attempts.doubt();
     if (doubt !== null) this.#check(doubt);
     const [unavailable] = faultsIn(this.#request.scenario.steps).flatMap(
@@ -291,6 +297,10 @@ class ScenarioRun {
     this.#etcdWaits = new EtcdWaits(this.#request.scenario.awaitEtcd, this.#context, () => this.#etcdUses());
     const idleCuts = await findIdleCuts(this.#context, () => this.#runSteps());
     if (this.#request.interrupted.aborted) return;
+    await this.#run.calls.look();
+    const hit = this.#context.faults.timeline.records.flatMap(({ fault }) => fault.targets);
+    if (this.#run.refusal !== null) return this.#check(inconclusive('run', 'the test was refused'));
+    for (const message of this.#run.calls.addressedAmong(hit)) this.#request.report(warning(message));
     // A fault may have been effective before a connection escaped it.
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;
     if (missed !== null) this.#check(inconclusive('run', missed));
@@ -318,6 +328,7 @@ class ScenarioRun {
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
     if (interrupted.aborted) return;
+    if (this.#run.refusal !== null) return;
     if (this.#run.ending.aborted)
       return this.#check(inconclusive('cluster', 'the cluster was stopped from outside the scenario'));
     if (!healed.ok) this.#check(inconclusive('heal', healed.error));

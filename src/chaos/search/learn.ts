@@ -74,7 +74,11 @@ export function protectData(first: Ran, topology: ReportedTopology, lab: Process
   const cwd = realpathSync(folderOf(scenario, file));
   const contained = sharedContainerData(topology, scenario.explore.notData, cwd);
   const names = [...dataNames(files, cwd), ...new Set(contained.map(({ type, name }) => `${type} ${name}`))];
-  runInTurn([...sharedServers(topology, scenario.explore), ...names], lab, note);
+  // Without `shareData`, the second of two runs would be refused, whatever `notData` says.
+  const exclusive = (topology.containerData ?? []).flatMap(({ type, name, isExclusive }) =>
+    isExclusive ? `${type} ${name}` : [],
+  );
+  runInTurn([...new Set([...sharedServers(topology, scenario.explore), ...names, ...exclusive])], lab, note);
   if (names.length === 0) return [];
   if (files.length > 0)
     note('trials change these files: keep data in $CLUSTERCTL_STATE_DIR, or list what is not data in explore.notData');

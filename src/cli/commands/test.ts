@@ -28,7 +28,8 @@ import { hasTerminal } from '../terminal-use.ts';
 
 const details = `Runs CMD when all processes are ready, and exits with the code of CMD, or with
 124 if they are not ready within --timeout (default 5m). Each run has its own
-data and free ports, which CMD finds in variables: clusterctl help variables.`;
+state folder and free ports, which CMD finds in variables: clusterctl help
+variables. Other data that your files name is shared with clusterctl start.`;
 
 /** The run is named by its own state folder, and lasts as long as the command. */
 const { 'rpc-port': _, 'exit-on-stop': __, ...ofRun } = runFlags;
@@ -113,9 +114,12 @@ class CommandTask implements RunTask {
     if (!this.#flags.keep) run.supervisor.ownFolders(this.#run.folders);
     const warnOfCrashes = watchCrashes(run);
     const ready = await becomeReady(run, this.#flags.deadline ?? readyTimeoutMs);
-    const code = ready.ok ? await this.#runCommand(run) : ready.error;
+    if (ready.ok) await run.watchDevelopment('warn', process.env).then(() => run.calls.look());
+    const mayRun = ready.ok && !run.ending.aborted;
+    const code = mayRun ? await this.#runCommand(run) : ready.ok ? exitCode.failed : ready.error;
+    if (mayRun) await run.calls.look();
     // A failed start and a stopped run have already printed their cause.
-    if (ready.ok && !this.#isAbandoned) await warnOfCrashes();
+    if (mayRun && !this.#isAbandoned) await warnOfCrashes();
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.
     return this.#interruptedBy === null ? code : signalCode(this.#interruptedBy);
   }

@@ -6,14 +6,10 @@ import { tmpdir } from 'node:os';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err } from '../../base/result.ts';
+import { clientStartTimeoutMs } from '../../supervisor/containers/process-containers.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import { holderText } from '../../supervisor/ports/holder.ts';
-import {
-  clientStartTimeoutMs,
-  locateServer,
-  type SystemView,
-  systemView,
-} from '../../supervisor/ports/server-location.ts';
+import { locateServer, type SystemView, systemView } from '../../supervisor/ports/server-location.ts';
 import { nameOf } from '../../supervisor/process/inspect.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { attempt } from '../../supervisor/ready/attempt.ts';

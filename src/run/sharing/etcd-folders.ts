@@ -29,8 +29,9 @@ export function showsEtcdFolder(command: string): boolean {
 export async function configuredFolders(call: EtcdCall): Promise<readonly EtcdFolder[]> {
   const option = await etcdOptionOf(call);
   const located = (path: string): string => resolveLinks(resolve(call.cwd, path));
-  const dataDir = option('data-dir') ?? `${option('name') ?? 'default'}.etcd`;
-  const walDir = option('wal-dir');
+  // etcd takes an empty path for a missing one.
+  const dataDir = option('data-dir') || `${option('name') ?? 'default'}.etcd`;
+  const walDir = option('wal-dir') || null;
 
   const data: EtcdFolder = { flag: 'data-dir', path: located(dataDir) };
   return walDir === null ? [data] : [data, { flag: 'wal-dir', path: located(walDir) }];

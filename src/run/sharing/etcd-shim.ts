@@ -8,7 +8,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
-import { installShims, leaveShimFolder, withShims } from '../../supervisor/process/shims.ts';
+import { installShims, leaveShimFolder, withoutShims, withShims } from '../../supervisor/process/shims.ts';
 import { namesIn, readIfThere, removeIfThere } from '../../supervisor/small-files.ts';
 import type { EtcdCall } from '../process-endpoint.ts';
 
@@ -20,8 +20,7 @@ const etcdVariables = ['NAME', 'DATA_DIR', 'WAL_DIR', 'CONFIG_FILE', 'LISTEN_CLI
 );
 
 /** A shim that cannot write its request, as under another user, leaves the check to the open files. */
-const script = `${leaveShimFolder}
-_clusterctl_file=\${${requestVariable}-}.$$
+const script = `_clusterctl_file=\${${requestVariable}-}.$$
 if [ -n "\${${requestVariable}-}" ] && {
   printf '%s\\000' "$PWD" ${etcdVariables.map((name) => `"\${${name}-}"`).join(' ')} "$@" >"$_clusterctl_file" &&
     command -p mv "$_clusterctl_file" "$_clusterctl_file.request"
@@ -35,7 +34,8 @@ exec etcd "$@"
 /** Returns the variables that make the calls of the process `name` appear in `folder`. Empty if that is impossible. */
 export function etcdShimEnv(folder: string, name: string, path: string): EnvironmentVariables {
   // Scripts test whether etcd is installed, so it gets a shim only if it is.
-  const shims = findOnPath('etcd', path) === null ? null : installShims({ etcd: script });
+  const found = findOnPath('etcd', withoutShims(path));
+  const shims = found === null ? null : installShims({ etcd: `${leaveShimFolder(found)}\n${script}` });
   if (shims === null) return {};
   return { PATH: withShims(shims, path), [requestVariable]: join(folder, encodeURIComponent(name)) };
 }

@@ -9,11 +9,13 @@
  *   etcdctl --endpoints other:2379 get a       reaches other
  *   ETCDCTL_ENDPOINTS=dev:2379 etcdctl get a   reaches dev
  */
+import { dirname } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { testEndpointsVariable } from '../../etcd/member-endpoint.ts';
+import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
-import { installShims, leaveShimFolder, withShims } from '../../supervisor/process/shims.ts';
+import { installShims, leaveShimFolder, withoutShims, withShims } from '../../supervisor/process/shims.ts';
 import { bundledFolders } from '../bundled-folders.ts';
 
 type Variables = Readonly<Record<string, string>>;
@@ -65,29 +67,41 @@ export function keptEtcdctlEnv(env: EnvironmentVariables, isSetByEntry: boolean)
   };
 }
 
-/** Scenarios build the environment of their commands for each variable that they look up. */
-let shims: string | null = null;
+/** The folder of the shim for each PATH. Scenarios build the environment of their commands for each variable that they look up. */
+const shimsByPath = new Map<string, string>();
 
 /** Returns a PATH that begins with the shim, or null if no temporary folder can hold programs. */
 export function pathWithEtcdctl(path: string): string | null {
-  const bundled = bundledFolders();
-  shims ??= installShims({ etcdctl: scriptFor(bundled.ok ? `${bundled.value.last}/etcdctl` : 'etcdctl') });
-  return shims === null ? null : withShims(shims, path);
+  const folders = bundledFolders();
+  const bundled = folders.ok ? `${folders.value.last}/etcdctl` : 'etcdctl';
+  const shims =
+    shimsByPath.get(path) ??
+    installShims({ etcdctl: scriptFor(findOnPath('etcdctl', withoutShims(path)) ?? bundled, bundled) });
+  if (shims === null) return null;
+  shimsByPath.set(path, shims);
+  return withShims(shims, path);
 }
 
-/** The shim executes the next etcdctl on the PATH, or else the `bundled` one. */
-function scriptFor(bundled: string): string {
+/** Holds the arguments of the `lock` or `watch` that has last passed the shim. */
+const callVariable = 'CLUSTERCTL_ETCDCTL_CALL';
+
+/** The shim executes the next etcdctl on the PATH, or else the `bundled` one. `found` is the next one on the test's PATH. */
+function scriptFor(found: string, bundled: string): string {
   return `_clusterctl_path=$PATH
-${leaveShimFolder}
+${leaveShimFolder(found)}
 _clusterctl_program=$(command -v etcdctl) || _clusterctl_program=${shellWord(bundled)}
+# The bundled etcdctl needs Node, which a caller's own PATH may lack.
+[ "$_clusterctl_program" != ${shellWord(bundled)} ] || command -v node >/dev/null || export PATH="$PATH":${shellWord(dirname(process.execPath))}
 _clusterctl_test=\${${testEndpointsVariable}-} _clusterctl_last=
 _clusterctl_default=$_clusterctl_test
 # etcdctl's own default is one of the test's members.
 case \${ETCDCTL_ENDPOINTS+set},$_clusterctl_test, in ,*http://localhost:2379,* | ,*http://127.0.0.1:2379,*) _clusterctl_default= ;; esac
-_clusterctl_named=
+_clusterctl_named= _clusterctl_runs=
 # The user's etcdctl may be a script that adds the flag to its arguments.
 if [ "$(command -p dd bs=2 count=1 <"$_clusterctl_program" 2>/dev/null)" = '#!' ]; then
-  ! command -p grep -qs -e '^[^#]* --endpoints[= ].*"[$]@"' -e '^[^#|]*"[$]@" --endpoints[= ]' "$_clusterctl_program" || _clusterctl_named=1
+  ! command -p sed -e :a -e '/\\\\$/{' -e '$!N' -e 's/\\\\\\n/ /' -e ta -e '}' "$_clusterctl_program" |
+    command -p grep -Eq -e '^[^#]*[[:blank:]]--endpoints[=[:blank:]].*[$][{]?[@*]' -e '^[^#|]*[$][{]?[@*][^#|;&]*[[:blank:]]--endpoints[=[:blank:]]' ||
+    _clusterctl_named=1
 fi
 
 for _clusterctl_word; do
@@ -96,11 +110,19 @@ for _clusterctl_word; do
     --endpoints | --endpoints=* | --discovery-srv | --discovery-srv=* | -d | -d=*) _clusterctl_named=1 ;;
     # A snapshot comes from exactly one member.
     save) [ "$_clusterctl_last" != snapshot ] || _clusterctl_default=\${_clusterctl_default%%,*} ;;
-    # These run a command, which needs the shim too.
-    lock | watch) PATH=$_clusterctl_path ;;
+    lock | watch) _clusterctl_runs=1 ;;
   esac
-  case $_clusterctl_word in snapshot) _clusterctl_last=$_clusterctl_word ;; esac
+  case $_clusterctl_word in snap*) _clusterctl_last=snapshot ;; esac
 done
+
+# The command of a lock or a watch needs the shim too. But a version manager may look for etcdctl on that PATH, and
+# come back here with the same arguments.
+if [ -n "$_clusterctl_runs" ]; then
+  case $* in
+    *"\${${callVariable}-$* }"*) ;;
+    *) export PATH="$_clusterctl_path" ${callVariable}="$*" ;;
+  esac
+fi
 
 if [ -n "$_clusterctl_test" ] && [ "\${ETCDCTL_ENDPOINTS:-$_clusterctl_test}" = "$_clusterctl_test" ]; then
   unset ETCDCTL_ENDPOINTS

@@ -12,6 +12,15 @@ export async function busyListenPorts(call: EtcdCall): Promise<readonly string[]
   return busyUrls(listenUrlsOf(call.command, call.env, await etcdOptionOf(call)));
 }
 
+/** Resolves to an error if a server listens at the `HOST:PORT` of a proxy. The test's etcdctl would take it for that proxy. */
+export async function busyProxyPort(address: string): Promise<readonly string[]> {
+  const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  if (!(await answers(host === '' ? '127.0.0.1' : host, Number(port)))) return [];
+  return [
+    `port ${port} of --listen-addr is in use${holderText(Number(port))}: stop that process, or choose another port`,
+  ];
+}
+
 /** Resolves to an error if the endpoint accepts a connection, and otherwise to null. */
 export async function liveEndpointProblem({ url, socket }: MemberEndpoint): Promise<string | null> {
   const problem = (holder: string): string =>

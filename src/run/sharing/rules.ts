@@ -33,6 +33,11 @@ export const defaultAddressWarning =
   'the test has no etcd member, so etcdctl uses its default address 127.0.0.1:2379, ' +
   'which may be your development etcd: give etcdctl --endpoints';
 
+/** A shim can always be bypassed, and the test cannot see that. */
+export const defaultPortHint =
+  'a server outside the test listens on port 2379, and etcdctl reaches it if it is called by its path, in a login shell ' +
+  'or through a task runner such as mise exec: give such calls --endpoints "$CLUSTERCTL_ENDPOINTS"';
+
 /** Returns a refusal, a warning, or null. Call this only for a folder to which the user has not consented. */
 export function folderNotice({ entry, flag, path, cwd, owner }: FolderUse): Notice | null {
   if (owner === null) return null;

@@ -1,238 +1,141 @@
 /**
- * The one check of what a test would share with development. `start` records the folders of its etcds, and a test
- * compares its own with them. Every run has this check, so no entry point can leave it out.
+ * The one check of what a test would share with development: what ran before a test is not the test's. The settings
+ * `services` and `shareData` are the consent. Every run has this check, so no entry point can leave it out.
  *
- * A folder is learned at the earliest of three moments:
- * 1. Before anything starts, from the flags, variables and config file of an entry that runs etcd.
- * 2. In a test, when a script or a shell expression calls the `etcd` on its PATH (etcd-shim.ts).
- * 3. When any other member is ready, from its open files. etcd has then written to the folder, but no client has.
+ * | what                                  | is judged                          | in                    |
+ * |---------------------------------------|------------------------------------|-----------------------|
+ * | folders and ports of etcd             | before etcd opens them             | folder-check.ts       |
+ * | stop commands, ports of ready checks  | before the process starts          | development-copies.ts |
+ * | containers and their volumes          | while the client's request is held | container-check.ts    |
+ * | addresses that the test reaches       | while it runs                      | call-watch.ts         |
  */
-import { statSync } from 'node:fs';
-import { isWarning, type Notice, warning } from '../../base/notice.ts';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { messageOf } from '../../base/thrown.ts';
-import { tryOr } from '../../base/try-or.ts';
-import { locateDataFolder } from '../../faults/disk/folder.ts';
-import { realPath } from '../../supervisor/control/path.ts';
-import { runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
+import { answers } from '../../base/system/bind.ts';
+import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { procfileOf, type RunOptions, stateDirOf } from '../options.ts';
-import type { EtcdCall } from '../process-endpoint.ts';
 import type { Report } from '../report.ts';
-import { DataRecords } from './data-records.ts';
-import { configuredFolders, dataIn, isLiteralEtcd, openFolders, showsEtcdFolder } from './etcd-folders.ts';
-import { etcdShimEnv, respondToShims } from './etcd-shim.ts';
-import { busyListenPorts, liveEndpointProblem } from './live-etcd.ts';
-import { consentAdvice, type EtcdFolder, folderNotice } from './rules.ts';
+import { ContainerCheck } from './container-check.ts';
+import { askDevelopment, unknownHoldingsText } from './development.ts';
+import { DevelopmentCopies } from './development-copies.ts';
+import { FolderCheck } from './folder-check.ts';
+import { defaultPortHint } from './rules.ts';
+import { defaultPort, type EtcdctlFacts, ofLaterClusters } from './run-addresses.ts';
+import type { TestSurroundings } from './test-env.ts';
 
-const shimPollMs = 100;
-/** How long after its readiness a member's files are looked for. A ready check of the user's may pass before etcd runs. */
-const observationMs = 10_000;
-const observationIntervalMs = 1_000;
-/** With these arguments etcd opens no folder. */
-const helpFlag = /\s--?(?:version|h|help)(?:\s|$)/;
+/** The warnings and hints of this process. `--repeat` and further scenarios would repeat them. */
+const reported = new Set<string>();
 
-/** The warnings of this process. `--repeat` and further scenarios would repeat them. */
-const warned = new Set<string>();
-
-export class SharingCheck {
+export class SharingCheck implements TestSurroundings {
   /** Gets the reason if a process that has already started turns out to use what is not the test's. */
   onRefused: (reason: string) => void = () => {};
-  readonly #options: RunOptions;
-  readonly #requestFolder: string | null;
+  readonly copies: DevelopmentCopies;
+  readonly #isTest: boolean;
   readonly #report: Report;
-  readonly #records: DataRecords;
-  readonly #startMs = Date.now();
-  readonly #specs = new Map<string, ProcessSpec>();
-  /** The processes whose folders are known exactly, or are no longer looked for. */
-  readonly #settled = new Set<string>();
-  /** The folders that the test may use. A member that restarts finds its own data there. */
-  readonly #accepted = new Set<string>();
-  /** When the open files of a process were first and last listed. */
-  readonly #observations = new Map<string, { readonly firstMs: number; readonly lastMs: number }>();
-  #shimTimer: NodeJS.Timeout | undefined;
-  #isClosed = false;
-  /** Data that a process of this run has created, as by copying a fixture, is the test's own. */
-  readonly #hasOldData = (folder: EtcdFolder): boolean => hasDataSince(folder, this.#startMs);
+  readonly #folders: FolderCheck;
+  readonly #containers: ContainerCheck;
+  /** The refusals of processes without autostart, by name. They count once the process starts. */
+  readonly #postponed = new Map<string, string>();
+  #isDefaultPortTaken: boolean | null = null;
+  #ofLaterClusters: readonly string[] = [];
 
   /** `requestFolder` is a private folder of the run. Without one, calls of etcd are not observed. */
   constructor(options: RunOptions, requestFolder: string | null, report: Report) {
-    this.#options = options;
-    this.#requestFolder = requestFolder;
+    const procfile = options.members === null ? procfileOf(options) : null;
+    const warnOnce = (text: string): void => this.warnOnce(text);
+    this.#isTest = options.isIsolated;
     this.#report = report;
-    this.#records = new DataRecords(options.members === null ? procfileOf(options) : null);
+    this.copies = new DevelopmentCopies(procfile);
+    this.#folders = new FolderCheck(options, requestFolder, { warnOnce, onRefused: (text) => this.onRefused(text) });
+    this.#containers = new ContainerCheck({
+      procfile,
+      stateDir: stateDirOf(options),
+      development: () => askDevelopment(procfile),
+      warn: warnOnce,
+    });
+  }
+
+  get etcdctl(): EtcdctlFacts {
+    return { isDefaultPortTaken: this.#isDefaultPortTaken === true, ofLaterClusters: this.#ofLaterClusters };
+  }
+
+  /** Call this with all processes of the run, before they get their variables. The first call precedes their start. */
+  async survey(all: readonly ProcessSpec[]): Promise<void> {
+    if (!this.#isTest) return;
+    if (all.some(({ endpoint }) => endpoint !== null))
+      this.#isDefaultPortTaken ??= await answers('127.0.0.1', defaultPort);
+    this.#ofLaterClusters = await ofLaterClusters(all);
   }
 
   /** Resolves to the process as it may start, or to the refusal. `isNew` is false if the run has the process already. */
   async admit(spec: ProcessSpec, isNew: boolean): Promise<Result<ProcessSpec, string>> {
-    const { name, command } = spec;
-    const { isIsolated } = this.#options;
-    this.#specs.set(name, spec);
+    const admitted = await this.#folders.admit(spec, isNew);
+    if (!admitted.ok || !this.#isTest) return admitted;
 
-    const portProblems = isIsolated && isNew && spec.generated === null ? await portProblemsOf(spec) : [];
-    if (portProblems.length > 0) return err(portProblems.map((problem) => `${name}: ${problem}`).join('\n'));
-
-    // A process without autostart may never run, so its folders count only once it does.
-    const isEtcd = (runsEtcdMember(command) || showsEtcdFolder(command)) && spec.isManual !== true;
-    const refusal = isEtcd ? this.#use(spec, spec.cwd, await configuredFolders(spec), hasData) : null;
-    if (refusal !== null) return err(refusal);
-    if (isIsolated && spec.endpoint === null) this.#warnOfDeclaredData(spec);
-
-    const isExact = spec.inProcess !== undefined || (isEtcd && isLiteralEtcd(command));
-    if (isExact) this.#settle(spec);
-    return ok(isExact || !isIsolated ? spec : this.#withShim(spec));
+    const refusal = isNew ? await this.copies.refusalOf(spec) : null;
+    if (refusal !== null && spec.isManual !== true) return err(refusal);
+    if (refusal !== null) this.#postponed.set(spec.name, refusal);
+    return spec.adminSocket === null ? ok({ ...admitted.value, awaitsContainer: true }) : admitted;
   }
 
-  /** Call this whenever a process may have become ready, and about once a second. */
+  /** Call this whenever a process may have started or become ready, and about once a second. */
   observe(processes: readonly SupervisedProcess[]): void {
-    for (const process of processes) {
-      const { spec, ready } = process;
-      if (spec.endpoint !== null && ready && !this.#settled.has(spec.name)) this.#observeFiles(process);
+    this.#folders.observe(processes);
+    for (const process of this.#postponed.size === 0 ? [] : processes) {
+      const refusal = process.dormant ? undefined : this.#postponed.get(process.spec.name);
+      if (refusal === undefined) continue;
+      this.#postponed.delete(process.spec.name);
+      this.onRefused(refusal);
+      process.killAlone();
     }
+  }
+
+  /** Resolves to whether a client's request may reach the engine. `all` are the processes of the run. Never rejects. */
+  async admitsRequest(
+    process: SupervisedProcess,
+    request: ContainerRequest,
+    all: readonly SupervisedProcess[],
+  ): Promise<boolean> {
+    const refusal = this.#isTest ? await this.#containers.refusalOf(process.spec, request) : null;
+    if (refusal === null) return true;
+
+    // On its stop signal, Compose also stops the dependencies that it has only used.
+    if (process.state.type === 'stopping') {
+      process.note(`container ${request.container.name} is not the test's, so its client may not ${request.verb} it`);
+      return false;
+    }
+    // `compose down` would remove the whole project.
+    for (const other of all)
+      if (other.containers.started.hasProjectOf(request.container.composeService)) other.withholdStop();
+    this.onRefused(refusal);
+    process.killAlone();
+    return false;
+  }
+
+  /** Call this before a command or a scenario begins. `env` is its environment; null leaves out the hint about etcdctl. */
+  async advise(env: EnvironmentVariables | null): Promise<void> {
+    if (this.#isDefaultPortTaken === true && env !== null && !env['ETCDCTL_ENDPOINTS']) this.hintOnce(defaultPortHint);
+    const silent = (await this.copies.runs).filter(({ holdings }) => holdings === 'silent');
+    const unknown = unknownHoldingsText(silent);
+    if (unknown !== null) this.warnOnce(`the test may reach development servers; ${unknown}`);
   }
 
   /** Reports a warning, unless a run of this process has reported it before. */
   warnOnce(text: string): void {
-    if (!warned.has(text)) this.#report(warning(text));
-    warned.add(text);
+    if (!reported.has(text)) this.#report(warning(text));
+    reported.add(text);
+  }
+
+  /** The same for advice, which does not put a pass in doubt. */
+  hintOnce(text: string): void {
+    if (!reported.has(text)) this.#report(`hint: ${text}`);
+    reported.add(text);
   }
 
   close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#shimTimer);
+    this.#folders.close();
   }
-
-  #observeFiles(process: SupervisedProcess): void {
-    const { spec } = process;
-    const nowMs = Date.now();
-    const { firstMs, lastMs } = this.#observations.get(spec.name) ?? { firstMs: nowMs, lastMs: 0 };
-    if (nowMs - lastMs < observationIntervalMs) return;
-    this.#observations.set(spec.name, { firstMs, lastMs: nowMs });
-
-    const folders = openFolders(process);
-    if (folders.length > 0) {
-      const refusal = this.#use(spec, spec.cwd, folders, this.#hasOldData);
-      this.#settle(spec);
-      if (refusal !== null) this.onRefused(`${refusal}\n  The folder was not known until etcd had opened it.`);
-      return;
-    }
-
-    if (spec.ready.type === 'etcd' || nowMs - firstMs > observationMs) this.#settled.add(spec.name);
-    if (this.#options.isIsolated && spec.shareData !== true && spec.data?.isInStateDir !== true)
-      this.warnOnce(
-        `${spec.entry}: cannot see where its etcd keeps its data, so the test may share it with clusterctl start: ` +
-          `if tests may change that data, ${consentAdvice(spec.entry)}`,
-      );
-  }
-
-  #withShim(spec: ProcessSpec): ProcessSpec {
-    const folder = this.#requestFolder;
-    if (folder === null) return spec;
-    if (this.#shimTimer === undefined) this.#pollShims(folder);
-    return { ...spec, env: { ...spec.env, ...etcdShimEnv(folder, spec.name, spec.env['PATH'] ?? '') } };
-  }
-
-  #pollShims(folder: string): void {
-    if (this.#isClosed) return;
-    this.#shimTimer = setTimeout(() => {
-      respondToShims(folder, (name, call) => this.#acceptsCall(name, call)).then(
-        () => this.#pollShims(folder),
-        (error: unknown) => this.onRefused(`cannot check the folders of an etcd: ${messageOf(error)}`),
-      );
-    }, shimPollMs).unref();
-  }
-
-  async #acceptsCall(name: string, call: EtcdCall): Promise<boolean> {
-    const spec = this.#specs.get(name);
-    if (spec === undefined || !runsEtcdMember(call.command) || helpFlag.test(call.command)) return true;
-
-    if ([...this.#specs.values()].every(({ endpoint }) => endpoint === null))
-      this.warnOnce(
-        `${spec.entry} runs an etcd that the test does not know as a member, so etcdctl may reach your development etcd: ` +
-          `give its client URL as processes: { ${spec.entry}: { etcd: { endpoint: URL } } } in clusterctl.yaml`,
-      );
-
-    // At a restart, the previous instance may still hold the ports.
-    const [busy] = this.#settled.has(name) ? [] : await busyListenPorts(call);
-    const folders = await configuredFolders(call);
-    const refusal = busy === undefined ? this.#use(spec, call.cwd, folders, this.#hasOldData) : `${name}: ${busy}`;
-    this.#settle(spec);
-    if (refusal !== null) this.onRefused(refusal);
-    return refusal === null;
-  }
-
-  /** Records the folders of `start`, or judges those of a test. Returns the refusal, if any. */
-  #use(
-    spec: ProcessSpec,
-    cwd: string,
-    folders: readonly EtcdFolder[],
-    hadData: (folder: EtcdFolder) => boolean,
-  ): string | null {
-    const refusals: string[] = [];
-    for (const folder of folders) {
-      // The list of known clusters has the data folders of generated members.
-      if (this.#accepted.has(folder.path) || (spec.generated !== null && folder.flag === 'data-dir')) continue;
-      if (!this.#options.isIsolated) {
-        this.#record(() => this.#records.setOwner(folder.path, 'start'));
-        continue;
-      }
-
-      const notice = this.#judge(spec, cwd, folder, hadData(folder));
-      if (notice !== null && !isWarning(notice)) {
-        refusals.push(notice);
-        continue;
-      }
-      if (notice !== null) this.warnOnce(notice.text);
-      this.#accepted.add(folder.path);
-    }
-    return refusals.length === 0 ? null : refusals.join('\n');
-  }
-
-  #judge({ name, entry, shareData }: ProcessSpec, cwd: string, folder: EtcdFolder, hadData: boolean): Notice | null {
-    if (shareData === true || locateDataFolder(folder.path, stateDirOf(this.#options)).isInStateDir) return null;
-    const owner = this.#records.ownerOf(folder.path, name);
-    // The user has deleted the development data, so the next test will find only what this one writes.
-    if (!hadData && owner !== 'unknown') this.#record(() => this.#records.setOwner(folder.path, 'test'));
-    return folderNotice({ ...folder, entry, cwd: realPath(cwd), owner: hadData ? owner : null });
-  }
-
-  #warnOfDeclaredData({ entry, data, shareData }: ProcessSpec): void {
-    if (data === undefined || data.isInStateDir || shareData === true) return;
-    this.warnOnce(
-      `${entry}: its data folder ${data.path} is outside the state folder, so the test changes it for good: ` +
-        `keep it below $CLUSTERCTL_STATE_DIR, or ${consentAdvice(entry)}`,
-    );
-  }
-
-  #settle({ name, generated }: ProcessSpec): void {
-    this.#settled.add(name);
-    if (!this.#options.isIsolated && generated === null) this.#record(() => this.#records.setComplete(name));
-  }
-
-  /** A home that is full or read-only must not keep a run from starting. */
-  #record(write: () => void): void {
-    try {
-      write();
-    } catch (error) {
-      this.warnOnce(`cannot record the folders of etcd, so tests may not refuse them: ${messageOf(error)}`);
-    }
-  }
-}
-
-async function portProblemsOf(spec: ProcessSpec): Promise<readonly string[]> {
-  if (spec.endpoint === null) return [];
-  const busy = runsEtcdMember(spec.command) ? await busyListenPorts(spec) : [];
-  if (busy.length > 0) return busy;
-  const live = await liveEndpointProblem(spec.endpoint);
-  return live === null ? [] : [live];
-}
-
-function hasData(folder: EtcdFolder): boolean {
-  return dataIn(folder).length > 0;
-}
-
-/** Whether the folder had data at this time. On a file system without birth times, all data counts as old. */
-function hasDataSince(folder: EtcdFolder, timeMs: number): boolean {
-  return dataIn(folder).some((path) => tryOr(() => statSync(path).birthtimeMs, 0) < timeMs);
 }

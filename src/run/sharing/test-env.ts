@@ -1,35 +1,56 @@
 /** Gives the processes and commands of a test the variables that lead `etcdctl` and `clusterctl` to that test. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { shownUrl } from '../../base/shown-url.ts';
 import { testEndpointsVariable } from '../../etcd/member-endpoint.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
-import { endpointsValue, endpointsVariable, proxyAddress } from '../../supervisor/etcd/endpoint.ts';
+import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import type { RunPlan } from '../plan.ts';
 import { processSettings } from '../process-settings.ts';
 import { areAllAmong, endpointsEnv, followingEndpoints, pathWithEtcdctl } from './etcdctl-env.ts';
+import { addressesOf, defaultEndpointsOf, type EtcdctlFacts } from './run-addresses.ts';
 import { testFlagsEnv } from './test-flags.ts';
+
+/** What the variables of a test depend on, besides its processes. */
+export interface TestSurroundings {
+  readonly etcdctl: EtcdctlFacts;
+  warnOnce(text: string): void;
+  hintOnce(text: string): void;
+}
 
 /** Returns the environment of a command beside the processes, such as a step or the command of `test`. */
 export function commandEnv(
   env: EnvironmentVariables,
   all: readonly ProcessSpec[],
   plan: RunPlan,
+  around: TestSurroundings,
 ): EnvironmentVariables {
+  const endpoints = defaultEndpointsOf(all, around.etcdctl);
   return {
     ...env,
     ...testFlagsEnv(plan.options),
-    ...etcdctlEnv(env, membersOf(all), all, (variable) => isOfService(variable, plan.services)),
+    ...etcdctlEnv(env, endpoints, all, around, (variable) => isOfService(variable, plan.services)),
   };
 }
 
-/** Returns the variables for the programs that a user of the library starts. Their PATH is the user's to choose. */
+/**
+ * Returns the variables for the programs that a user of the library starts. A PATH here overrides one that the caller has
+ * chosen, so there is one only while a plain etcdctl would reach a server outside the test.
+ */
 export function callerEnv(
   all: readonly ProcessSpec[],
   { options }: Pick<RunPlan, 'options'>,
+  around: TestSurroundings,
 ): Readonly<Record<string, string>> {
-  const members = membersOf(all);
-  return { ...testFlagsEnv(options), ...(members !== '' && endpointsEnv(process.env, members, addressesOf(all, {}))) };
+  const endpoints = defaultEndpointsOf(all, around.etcdctl);
+  if (endpoints === '') return testFlagsEnv(options);
+  const path = around.etcdctl.isDefaultPortTaken ? pathWithEtcdctl(process.env['PATH'] ?? '') : null;
+  return {
+    ...testFlagsEnv(options),
+    ...announcedEndpointsEnv(process.env, endpoints, all, around),
+    ...(path !== null && { PATH: path }),
+  };
 }
 
 /** Returns the process with its variables for a test. Under `start`, it only loses the etcdctl default of an outer test. */
@@ -38,10 +59,10 @@ export function withTestEnv(
   spec: Spec,
   all: readonly ProcessSpec[],
   plan: RunPlan,
-  warn: (text: string) => void,
+  around: TestSurroundings,
 ): ProcessSpec {
   const { options } = plan;
-  const members = membersOf(all);
+  const members = endpointsValue(all.flatMap(({ endpoint }) => endpoint?.url ?? []));
   if (!options.isIsolated) {
     const isNested = members !== '' && process.env[testEndpointsVariable] !== undefined;
     return isNested ? { ...process, env: { ...process.env, [testEndpointsVariable]: '' } } : process;
@@ -54,21 +75,41 @@ export function withTestEnv(
     members !== '' &&
     told === effective(plan.fileVariables)[endpointsVariable] &&
     !isOwn(endpointsVariable) &&
-    !areAllAmong(told, addressesOf(all, {}));
+    !areAllAmong(told, addressesOf(all, {}, around.etcdctl));
   if (isBypassed && process.endpoint === null)
-    warn(
+    around.warnOnce(
       `an env file sets ${endpointsVariable}, so processes that read it bypass the test's cluster: ` +
         'remove it there, or move it into the setting env of the entries that need it',
     );
 
   // The ready check of a member asks that member.
-  const endpoints = process.endpoint?.url ?? (isBypassed ? members : told);
-  const added = etcdctlEnv(process.env, members === '' ? '' : endpoints, all, isOwn);
+  const endpoints = process.endpoint?.url ?? (isBypassed ? null : chosenEndpoints(told, all, around.etcdctl));
+  const added = etcdctlEnv(
+    process.env,
+    members === '' ? '' : (endpoints ?? defaultEndpointsOf(all, around.etcdctl)),
+    all,
+    around,
+    isOwn,
+  );
   if (members !== '' && added['PATH'] === undefined)
-    warn("a plain etcdctl does not reach the test's cluster: set TMPDIR to a folder from which programs may run");
+    around.warnOnce(
+      "a plain etcdctl does not reach the test's cluster: set TMPDIR to a folder from which programs may run",
+    );
 
   const env = { ...process.env, ...testFlagsEnv(options), ...added };
   return { ...process, env, ...(process.readyEnv && { readyEnv: followingEndpoints(env, process.readyEnv) }) };
+}
+
+/**
+ * Returns the default of etcdctl for a process whose CLUSTERCTL_ENDPOINTS is `told`, or null for that of the run. With
+ * the relay, the variable has other addresses than the members, in the same order.
+ */
+function chosenEndpoints(told: string, all: readonly ProcessSpec[], facts: EtcdctlFacts): string | null {
+  const members = all.filter(({ endpoint }) => endpoint !== null);
+  const urls = told.split(',');
+  if (urls.length !== members.length) return told;
+  if (urls.every((url, at) => url === members[at]?.endpoint?.url)) return null;
+  return endpointsValue(urls.filter((_, at) => !facts.ofLaterClusters.includes(members[at]?.name ?? '')));
 }
 
 /** Empty `endpoints` mean a run without etcd, whose environment stays as it is. */
@@ -76,16 +117,34 @@ function etcdctlEnv(
   env: EnvironmentVariables,
   endpoints: string,
   all: readonly ProcessSpec[],
+  around: TestSurroundings,
   isOwn: (variable: string) => boolean,
 ): EnvironmentVariables {
   if (endpoints === '') return {};
   const path = pathWithEtcdctl(env['PATH'] ?? '');
   return {
-    ...endpointsEnv(isOwn('ETCDCTL_ENDPOINTS') ? {} : env, endpoints, addressesOf(all, env)),
+    ...announcedEndpointsEnv(isOwn('ETCDCTL_ENDPOINTS') ? {} : env, endpoints, all, around),
     // etcdctl prefers the servers of this domain to any endpoints.
     ...(!isOwn('ETCDCTL_DISCOVERY_SRV') && { ETCDCTL_DISCOVERY_SRV: undefined }),
     ...(path !== null && { PATH: path }),
   };
+}
+
+/** Like `endpointsEnv`, but says so if it replaces a value. That value may have meant a balancer of the Procfile. */
+function announcedEndpointsEnv(
+  env: EnvironmentVariables,
+  endpoints: string,
+  all: readonly ProcessSpec[],
+  around: TestSurroundings,
+): Readonly<Record<string, string>> {
+  const added = endpointsEnv(env, endpoints, addressesOf(all, env, around.etcdctl));
+  const inherited = env['ETCDCTL_ENDPOINTS'];
+  if (inherited && added['ETCDCTL_ENDPOINTS'] !== inherited && inherited !== env[testEndpointsVariable])
+    around.hintOnce(
+      `ETCDCTL_ENDPOINTS=${inherited.split(',').map((url) => shownUrl(url))} is not an address of the test, so the test's endpoints replace it: ` +
+        'if an entry listens there, give it the setting port',
+    );
+  return added;
 }
 
 /** Whether the entry, the scenario's application or the library's option `env` sets the variable itself. */
@@ -103,18 +162,4 @@ function isSetByEntry(variable: string, { env }: ProcessSpec, spec: Spec, plan: 
 /** Whether the variable holds the address of a declared service, which a test uses on purpose. */
 export function isOfService(variable: string, services: RunPlan['services']): boolean {
   return services.some(({ env }) => env.includes(variable));
-}
-
-function membersOf(all: readonly ProcessSpec[]): string {
-  return endpointsValue(all.flatMap(({ endpoint }) => endpoint?.url ?? []));
-}
-
-/** Returns the addresses of the run's processes, and those at which `env` reaches their ports through the relay. */
-function addressesOf(all: readonly ProcessSpec[], env: EnvironmentVariables): readonly string[] {
-  const assigned = all.flatMap(({ port, ports = {} }) => [...(port === null ? [] : [port]), ...Object.values(ports)]);
-  const relayed = Object.entries(env).flatMap(([name, port]) => (name.startsWith('CLUSTERCTL_PORT_') ? [port] : []));
-  return [
-    ...all.flatMap((spec) => spec.endpoint?.url ?? proxyAddress(spec.command, spec.env) ?? []),
-    ...[...assigned, ...relayed].map((port) => `localhost:${port}`),
-  ];
 }

@@ -65,7 +65,9 @@ const settingTable = {
   notData: { schema: (from) => from.notData, reload: 'adjust' },
   shareData: {
     schema: (from) =>
-      from.flag('Whether tests may use and change its data outside their state folder (default: false)'),
+      from.flag(
+        'Whether tests may use and change its etcd data, or the volumes of its running container (default: false)',
+      ),
     reload: 'adjust',
   },
   observeContainers: {

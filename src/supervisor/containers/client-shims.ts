@@ -9,10 +9,10 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { tryOr } from '../../base/try-or.ts';
 import { findOnPath } from '../etcd/binary.ts';
-import { installShims } from '../process/shims.ts';
+import { installShims, withoutShims } from '../process/shims.ts';
 import { ClientFolder } from './client-folder.ts';
 import { ComposeTurns } from './compose-turns.ts';
-import { type ClientProgram, shimScript } from './shim-script.ts';
+import { shimScript } from './shim-script.ts';
 
 export interface ClientShim {
   /** The folder with the shims, for the beginning of the PATH. It is the same in all runs, because build tools key caches on the PATH. */
@@ -30,7 +30,7 @@ export class ClientShims {
   readonly #runTag: string;
   readonly #onFolder: (folder: string) => void;
   /** The clients on each PATH. */
-  readonly #found = new Map<string, { readonly client: string | null; readonly hasCompose: boolean }>();
+  readonly #found = new Map<string, { readonly client: string | null; readonly compose: string | null }>();
   /** The folder of the run's sockets. Undefined until it is needed, and null if it cannot be created. */
   #folder: string | null | undefined;
 
@@ -43,8 +43,8 @@ export class ClientShims {
   /** Returns the shim for the process with this tag. Null if its PATH has no `docker`, or the temporary folder is unusable. */
   for(tag: string, path: string): ClientShim | null {
     const found = this.#found.get(path) ?? {
-      client: findOnPath('docker', path),
-      hasCompose: findOnPath('docker-compose', path) !== null,
+      client: findOnPath('docker', withoutShims(path)),
+      compose: findOnPath('docker-compose', withoutShims(path)),
     };
     this.#found.set(path, found);
     if (found.client === null) return null;
@@ -53,8 +53,10 @@ export class ClientShims {
     const folder = new ClientFolder(join(this.#folder, tag.slice(this.#runTag.length)));
     if (!folder.reset()) return null;
     // Scripts test whether docker-compose is installed, so it gets a shim only if it is.
-    const names: readonly ClientProgram[] = found.hasCompose ? ['docker', 'docker-compose'] : ['docker'];
-    const programs = installShims(Object.fromEntries(names.map((name) => [name, shimScript(name)])));
+    const programs = installShims({
+      docker: shimScript('docker', found.client),
+      ...(found.compose !== null && { 'docker-compose': shimScript('docker-compose', found.compose) }),
+    });
     return programs === null ? null : { programs, client: resolve(found.client), folder };
   }
 

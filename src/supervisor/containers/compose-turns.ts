@@ -6,12 +6,12 @@
 import { deferred } from '../../base/deferred.ts';
 import { isObject, parseObject } from '../../base/json-check.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
+import { projectLabel } from './container.ts';
 import type { Exchange } from './engine-socket.ts';
 import { probeProject } from './shim-script.ts';
 
 /** A turn ends this long after its client has last begun to create something, so that a pull does not hold up others. */
 const turnMsMax = 5_000;
-const projectLabel = 'com.docker.compose.project=';
 
 interface Turn {
   readonly begun: Promise<void>;
@@ -77,15 +77,23 @@ export class ComposeTurns {
 }
 
 /** Returns the project whose containers the request lists, or the network that it looks for. Otherwise null. */
-function subjectOf({ method, path, query }: Exchange): string | null {
-  if (method !== 'GET') return null;
-  const filters = parseObject(new URLSearchParams(query).get('filters') ?? '') ?? {};
-  const valuesOf = (filter: unknown) =>
-    Array.isArray(filter) ? filter.map(String) : isObject(filter) ? Object.keys(filter) : [];
-  if (path === '/containers/json') {
-    const project = valuesOf(filters['label']).find((label) => label.startsWith(projectLabel));
-    return project === undefined || project === projectLabel + probeProject ? null : project;
-  }
-  const network = path === '/networks' ? valuesOf(filters['name'])[0] : /^\/networks\/([^/]+)$/.exec(path)?.[1];
-  return network === undefined ? null : `network ${network}`;
+function subjectOf(exchange: Exchange): string | null {
+  const { method, path, query } = exchange;
+  const project = listedProject(exchange);
+  if (project !== null) return `project ${project}`;
+  const network = path === '/networks' ? filterValues(query, 'name')[0] : /^\/networks\/([^/]+)$/.exec(path)?.[1];
+  return method !== 'GET' || network === undefined ? null : `network ${network}`;
+}
+
+/** Returns the Compose project whose containers the request lists, or null. */
+export function listedProject({ method, path, query }: Exchange): string | null {
+  if (method !== 'GET' || path !== '/containers/json') return null;
+  const label = filterValues(query, 'label').find((one) => one.startsWith(`${projectLabel}=`));
+  const project = label?.slice(projectLabel.length + 1) ?? null;
+  return project === probeProject ? null : project;
+}
+
+function filterValues(query: string, name: string): readonly string[] {
+  const filter = parseObject(new URLSearchParams(query).get('filters') ?? '')?.[name];
+  return Array.isArray(filter) ? filter.map(String) : isObject(filter) ? Object.keys(filter) : [];
 }

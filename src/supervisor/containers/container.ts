@@ -30,8 +30,6 @@ export function parseContainer(json: JsonObject): Container | null {
   const status = objectOf(json['State']);
   const isUp = status['Running'] === true && status['Restarting'] !== true;
   const config = objectOf(json['Config']);
-  const labels = objectOf(config['Labels']);
-  const service = textOf(labels['com.docker.compose.service']);
   const writable = listOf(json['Mounts']).filter((mount) => mount['RW'] === true);
   const volumes = writable.filter((mount) => mount['Type'] === 'volume').map((mount) => textOf(mount['Name']));
   // The engine removes a volume with its container unless the request has named it, or another container has it.
@@ -50,7 +48,7 @@ export function parseContainer(json: JsonObject): Container | null {
     id,
     image: textOf(json['Image']),
     name: textOf(json['Name']).replace(/^\//, '') || id.slice(0, 12),
-    composeService: service === '' ? null : `${textOf(labels['com.docker.compose.project'])}/${service}`,
+    composeService: composeServiceIn(objectOf(config['Labels'])),
     state: stateOf(status),
     published: publishedIn(objectOf(isUp ? objectOf(json['NetworkSettings'])['Ports'] : host['PortBindings'])),
     hasHostNetwork: host['NetworkMode'] === 'host',
@@ -62,6 +60,56 @@ export function parseContainer(json: JsonObject): Container | null {
     volumes: named,
     folders,
   };
+}
+
+/** A container as a listing describes it. */
+export interface ListedContainer extends Pick<Container, 'id' | 'name' | 'composeService'> {
+  readonly isAlive: boolean;
+  /** The services of its Compose project on which it depends, as `PROJECT/SERVICE`. */
+  readonly composeDependencies: readonly string[];
+  /** Its TCP ports on the host. */
+  readonly ports: readonly number[];
+  readonly mounts: readonly Mount[];
+}
+
+export interface Mount {
+  readonly type: 'volume' | 'folder';
+  /** The name of a volume, or a path on the host. */
+  readonly name: string;
+  readonly isWritable: boolean;
+}
+
+/** Parses the response to `GET /containers/json`. */
+export function parseListing(json: unknown): readonly ListedContainer[] {
+  return listOf(json).map((item): ListedContainer => {
+    const id = textOf(item['Id']);
+    const labels = objectOf(item['Labels']);
+    // A legacy link adds a name such as /web/db.
+    const name = (Array.isArray(item['Names']) ? item['Names'] : []).map(textOf).find((one) => /^\/[^/]+$/.test(one));
+    // As in `db:service_started:false,cache:service_healthy:true`.
+    const dependencies = textOf(labels['com.docker.compose.depends_on']).match(/(?<=^|,)[^:,]+/g) ?? [];
+    return {
+      id,
+      name: name?.slice(1) ?? id.slice(0, 12),
+      isAlive: ['running', 'paused', 'restarting'].includes(textOf(item['State'])),
+      composeService: composeServiceIn(labels),
+      composeDependencies: dependencies.map((service) => `${textOf(labels[projectLabel])}/${service}`),
+      ports: listOf(item['Ports']).flatMap(({ Type, PublicPort }) =>
+        Type === 'tcp' && typeof PublicPort === 'number' ? PublicPort : [],
+      ),
+      mounts: listOf(item['Mounts']).flatMap(({ Type, Name, Source, RW }): readonly Mount[] => {
+        if (Type === 'volume') return [{ type: 'volume', name: textOf(Name), isWritable: RW === true }];
+        return Type === 'bind' ? [{ type: 'folder', name: textOf(Source), isWritable: RW === true }] : [];
+      }),
+    };
+  });
+}
+
+export const projectLabel = 'com.docker.compose.project';
+
+function composeServiceIn(labels: JsonObject): string | null {
+  const service = textOf(labels['com.docker.compose.service']);
+  return service === '' ? null : `${textOf(labels[projectLabel])}/${service}`;
 }
 
 /** Converts the engine's seconds, of which a negative number means no timeout. Null for anything but an integer. */

@@ -6,7 +6,15 @@ import { parseObject } from '../../base/json-check.ts';
 import { timerMsMax } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { type Container, desktopMountRoot, hostPath, parseContainer } from './container.ts';
+import { tryOr } from '../../base/try-or.ts';
+import {
+  type Container,
+  desktopMountRoot,
+  hostPath,
+  type ListedContainer,
+  parseContainer,
+  parseListing,
+} from './container.ts';
 
 const defaultTimeoutMs = 15_000;
 const commandTimeoutMs = 60_000;
@@ -26,7 +34,21 @@ export class DockerEngine {
     if (response.value.status === 404) return ok(null);
     const container = parseContainer(parseObject(response.value.body) ?? {});
     if (container === null) return err(errorOf(response.value));
-    return ok(existsSync(desktopMountRoot) ? container : { ...container, folders: container.folders.map(hostPath) });
+    return ok({ ...container, folders: container.folders.map(onHost) });
+  }
+
+  /** Resolves to all containers, also those that do not run. */
+  async list(): Promise<Result<readonly ListedContainer[], string>> {
+    const response = await this.#request('GET', 'json?all=1');
+    if (!response.ok) return response;
+    const json = tryOr((): unknown => JSON.parse(response.value.body), null);
+    if (!Array.isArray(json)) return err(errorOf(response.value));
+    return ok(
+      parseListing(json).map((container) => ({
+        ...container,
+        mounts: container.mounts.map((mount) => ({ ...mount, name: onHost(mount.name) })),
+      })),
+    );
   }
 
   /** Whether the container has written files outside its mounts. True if the engine does not tell. */
@@ -46,9 +68,9 @@ export class DockerEngine {
     return this.#change('POST', `${id}/stop?t=${seconds}`, Math.min(graceMs + defaultTimeoutMs, timerMsMax));
   }
 
-  /** Removes a container that does not run, with its anonymous volumes, as `--rm` does. */
-  remove({ id }: Pick<Container, 'id'>): Promise<Result<void, string>> {
-    return this.#change('DELETE', `${id}?v=1`);
+  /** Removes a container that does not run, by default with its anonymous volumes, as `--rm` does. */
+  remove({ id }: Pick<Container, 'id'>, { keepsVolumes = false } = {}): Promise<Result<void, string>> {
+    return this.#change('DELETE', `${id}?v=${keepsVolumes ? 0 : 1}`);
   }
 
   /** Runs a command in a new container of the same image, without a network, and removes that. `bind` is `SOURCE:TARGET`. */
@@ -75,6 +97,10 @@ export class DockerEngine {
       connect: () => createConnection(this.socket),
     }).then(ok, (error) => err(`no response from the engine at ${this.socket}: ${messageOf(error)}`));
   }
+}
+
+function onHost(folder: string): string {
+  return existsSync(desktopMountRoot) ? folder : hostPath(folder);
 }
 
 function errorOf({ status, body }: HttpAnswer): string {

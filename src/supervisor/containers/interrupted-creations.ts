@@ -25,11 +25,17 @@ export class InterruptedCreations {
 
   /** Each resolves to the id of a container when the engine has responded, or to null if it has created none. */
   get ids(): readonly Promise<string | null>[] {
-    const idIn = (bytes: Buffer | null) => /"Id":\s*"([\da-f]+)"/.exec(bytes?.toString() ?? '')?.[1] ?? null;
-    return this.#isStopping ? [...this.#connections.values()].flatMap((response) => response?.then(idIn) ?? []) : [];
+    return this.#isStopping
+      ? [...this.#connections.values()].flatMap((response) => response?.then(createdId) ?? [])
+      : [];
   }
 
   #forgetClosed(): void {
     for (const isOpen of this.#connections.keys()) if (!isOpen()) this.#connections.delete(isOpen);
   }
+}
+
+/** Returns the id in the response to a request that creates a container, or null if it has created none. */
+export function createdId(response: Buffer | null): string | null {
+  return /"Id":\s*"([\da-f]+)"/.exec(response?.toString() ?? '')?.[1] ?? null;
 }

@@ -13,7 +13,7 @@ import { within } from '../../base/within.ts';
 import { type Container, isAlive, stopTimeoutMsOf } from './container.ts';
 import type { DockerEngine } from './docker-engine.ts';
 import type { Exchange } from './engine-socket.ts';
-import { InterruptedCreations } from './interrupted-creations.ts';
+import { createdId, InterruptedCreations } from './interrupted-creations.ts';
 import { Ownership } from './ownership.ts';
 import { defaultStopTimeoutMs, type StopTimeout, StopTimeouts } from './stop-timeouts.ts';
 
@@ -39,12 +39,31 @@ export interface GracefulStop extends Grace {
   note(text: string): void;
 }
 
+/** A client's request about one container. */
+export interface ContainerRequest {
+  /** The last part of the request's path, such as `start`, or `remove` for DELETE. */
+  readonly verb: string;
+  /** The container at the time of the request. */
+  readonly container: Container;
+  readonly engine: DockerEngine;
+}
+
+/** The request is held until this resolves. False drops it. Must not reject. */
+export type RequestScreen = (request: ContainerRequest) => Promise<boolean>;
+
 type Decision = 'pass' | 'start' | 'drop';
+
+const containerRequest =
+  /^(?:(?:GET|POST) \/containers\/([^/]+)\/(attach|kill|logs|pause|rename|restart|start|stop|wait)|DELETE \/containers\/([^/]+))$/;
 
 export class OwnedContainers {
   readonly engine: DockerEngine;
   readonly #client: string;
   readonly #onChanged: () => void;
+  readonly #screen: RequestScreen;
+  /** Each resolves to the id of a container that a client has created. */
+  readonly #created: Promise<string | null>[] = [];
+  #hasDroppedRequest = false;
   readonly #ownership = new Ownership();
   readonly #interrupted = new InterruptedCreations();
   /** As last inspected, by id. Those that have exited stay. */
@@ -69,7 +88,8 @@ export class OwnedContainers {
   #failure: string | null = null;
 
   /** `client` is the path of `docker`. Inspects its containers until `end`. */
-  constructor(engine: DockerEngine, client: string, onChanged: () => void) {
+  constructor(engine: DockerEngine, client: string, onChanged: () => void, screen: RequestScreen = async () => true) {
+    this.#screen = screen;
     this.engine = engine;
     this.#client = client;
     this.#onChanged = onChanged;
@@ -94,9 +114,10 @@ export class OwnedContainers {
     if (this.#isKilled) return false;
     this.#interrupted.onRequest(exchange);
     if (path === '/events' && isByCompose) void this.#followCompose(exchange);
-    const [, reference, verb] =
-      /^(?:GET|POST) \/containers\/([^/]+)\/(attach|kill|logs|start|stop|wait)$/.exec(`${method} ${path}`) ?? [];
-    if (reference === undefined || verb === undefined) return true;
+    if (path === '/containers/create') this.#created.push(exchange.responded.then(createdId));
+    const [, target, verb = 'remove', removed] = containerRequest.exec(`${method} ${path}`) ?? [];
+    const reference = target ?? removed;
+    if (reference === undefined) return true;
     const admitted = this.#admit(reference, verb, exchange);
     this.#undecided.add(admitted);
     return admitted.finally(() => this.#undecided.delete(admitted));
@@ -113,7 +134,10 @@ export class OwnedContainers {
       void this.#queueOf(id).run(async () => {
         const inspected = isOutdated ? await this.engine.inspect(id) : found;
         const container = inspected.ok ? inspected.value : null;
-        const isDropped = this.#isKilled || !inspected.ok;
+        const isRefused =
+          container !== null && !this.#isKilled && !(await this.#screen({ verb, container, engine: this.engine }));
+        this.#hasDroppedRequest ||= isRefused;
+        const isDropped = isRefused || this.#isKilled || !inspected.ok;
         const decision = isDropped ? 'drop' : container === null ? 'pass' : this.#decide(container, verb, exchange);
         admit(decision !== 'drop');
         if (decision !== 'start') return;
@@ -142,11 +166,15 @@ export class OwnedContainers {
       case 'wait':
         this.#ownership.waited(container);
         break;
+      case 'logs':
+        break;
       case 'attach':
         this.#ownership.attached(attachment);
         // A script may go on after its container has exited.
         void closed.then(() => (this.#ended.signal.aborted ? [] : this.survivors()));
         break;
+      default:
+        return 'pass';
     }
     this.#ownership.followed(attachment);
     this.#adopt();
@@ -293,6 +321,16 @@ export class OwnedContainers {
     };
     await Promise.all(this.#ownership.disposable.map(({ id }) => this.#untilRemoved(id)));
     await within(Promise.all(this.#interrupted.ids.map(removeInterrupted)), removalTimeoutMs);
+    if (this.#hasDroppedRequest) await within(this.#removeUnstarted(), removalTimeoutMs);
+  }
+
+  /** Compose creates a successor before it stops a container. One that stayed would be a second container of that service. */
+  async #removeUnstarted(): Promise<void> {
+    for (const id of await Promise.all(this.#created)) {
+      const inspected = id === null ? null : await this.engine.inspect(id);
+      if (inspected?.ok === true && inspected.value?.state === 'created')
+        await this.engine.remove(inspected.value, { keepsVolumes: true });
+    }
   }
 
   async #watch(): Promise<void> {

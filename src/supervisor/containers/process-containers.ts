@@ -2,19 +2,30 @@
 import { delimiter } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pollUntil } from '../../base/poll-until.ts';
+import { system } from '../../base/system/system.ts';
+import { hasDaemon, type ProcessSpec } from '../process/spec.ts';
+import { clientActivity, usesContainers } from '../ready/container-command.ts';
 import type { ClientShim, ClientShims } from './client-shims.ts';
+import { listedProject } from './compose-turns.ts';
 import { type Container, isAlive, traitsOf } from './container.ts';
 import { type FileLoss, hasOwnStorage, isReplacedWithoutFiles } from './container-data.ts';
 import { DockerEngine } from './docker-engine.ts';
 import { EngineSocket } from './engine-socket.ts';
-import { OwnedContainers } from './owned-containers.ts';
+import { type ContainerRequest, OwnedContainers, type RequestScreen } from './owned-containers.ts';
 import { type Announcement, clientFolderVariable } from './shim-script.ts';
+import { StartedContainers } from './started-containers.ts';
 
 /** A client that has sent no request for this long is not about to start a container. */
 const quietMs = 1_500;
 const startTimeoutMs = 30_000;
+/** A client that still runs, and has sent no request for this long, starts no container. It may attach to none. */
+export const clientStartTimeoutMs = 15_000;
 
 export class ProcessContainers {
+  readonly started = new StartedContainers();
+  readonly #screen: RequestScreen;
+  /** The arguments of the Compose client that has last announced that it creates a project. */
+  #composeWords: readonly string[] | null = null;
   readonly #shims: ClientShims;
   readonly #tag: string;
   readonly #onChanged: () => void;
@@ -28,7 +39,8 @@ export class ProcessContainers {
   /** On the clock of `performance.now`. */
   #lastActiveMs = 0;
 
-  constructor(shims: ClientShims, tag: string, onChanged: () => void) {
+  constructor(shims: ClientShims, tag: string, onChanged: () => void, screen: RequestScreen = async () => true) {
+    this.#screen = screen;
     this.#shims = shims;
     this.#tag = tag;
     this.#onChanged = onChanged;
@@ -68,6 +80,7 @@ export class ProcessContainers {
   /** Call this before an instance starts. Returns its environment with the shims, if it needs them. */
   begin(env: EnvironmentVariables, isObserved: boolean): EnvironmentVariables {
     this.#owned = null;
+    this.#composeWords = null;
     this.#lastActiveMs = performance.now();
     const path = env['PATH'] ?? '';
     this.#shim = isObserved ? this.#shims.for(this.#tag, path) : null;
@@ -77,6 +90,8 @@ export class ProcessContainers {
       upstream: () => this.#connect()?.engine.socket ?? null,
       onRequest: async (exchange) => {
         const owned = this.#owned;
+        const project = listedProject(exchange);
+        if (project !== null && this.#composeWords !== null) this.started.addComposeCall(project, this.#composeWords);
         await this.#shims.composeTurns.admit(this.#tag, exchange);
         this.#lastActiveMs = performance.now();
         return (await owned?.onRequest(exchange)) ?? false;
@@ -96,6 +111,23 @@ export class ProcessContainers {
     const isStarting = () => this.hasCalledClient && performance.now() - this.#lastActiveMs < quietMs;
     await pollUntil(() => !isStarting(), { timeoutMs: startTimeoutMs });
     await this.#owned?.settled();
+  }
+
+  /**
+   * Resolves to whether a client of the instance has yet to start a container, or to take one over. Until then, only
+   * another server can pass the entry's ready check. `parts` lists the processes of the instance.
+   */
+  async isStarting(spec: ProcessSpec, parts: () => readonly number[]): Promise<boolean> {
+    const quietForMs = performance.now() - this.#lastActiveMs;
+    if (this.#shim === null || quietForMs > clientStartTimeoutMs) return false;
+    if (!this.hasCalledClient) return usesContainers(spec.command) && quietForMs < quietMs;
+
+    await this.#owned?.settled();
+    if (this.running.length > 0 || ((await this.#owned?.followed()) ?? []).length > 0) return false;
+    const commands = parts().map((pid) => system.program(pid).command);
+    // The client has failed, and the exit of the entry is about to be reported.
+    if (commands.length === 0) return !hasDaemon(spec);
+    return commands.some((client) => clientActivity(client) === 'runs' && this.observes(client));
   }
 
   /**
@@ -129,17 +161,26 @@ export class ProcessContainers {
   }
 
   /** An instance has the containers of one engine, which its first client names. */
-  #accepts({ engine, createsProject }: Announcement, { client }: ClientShim): boolean {
+  #accepts({ engine, createsProject, words }: Announcement, { client }: ClientShim): boolean {
     if (this.#owned === null) {
       this.engine = new DockerEngine(engine);
-      const owned: OwnedContainers = new OwnedContainers(this.engine, client, () => {
+      const onChanged = (): void => {
         this.#known = owned.all;
         this.#onChanged();
-      });
+      };
+      const owned = new OwnedContainers(this.engine, client, onChanged, (request) => this.#admits(request));
       this.#owned = owned;
     }
     if (this.#owned.engine.socket !== engine) return false;
-    if (createsProject) this.#shims.composeTurns.expect(this.#tag);
+    if (!createsProject) return true;
+    this.#shims.composeTurns.expect(this.#tag);
+    this.#composeWords = words;
+    return true;
+  }
+
+  async #admits(request: ContainerRequest): Promise<boolean> {
+    if (!(await this.#screen(request))) return false;
+    if (request.verb === 'start' || request.verb === 'restart') this.started.add(request.container.id);
     return true;
   }
 }

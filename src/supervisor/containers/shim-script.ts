@@ -1,4 +1,4 @@
-/** The script that stands in for `docker` and `docker-compose`. It is the same for all runs. Pure. */
+/** The script that stands in for `docker` and `docker-compose`. It is the same for all runs with that client. Pure. */
 import { leaveShimFolder } from '../process/shims.ts';
 
 export type ClientProgram = 'docker' | 'docker-compose';
@@ -33,13 +33,16 @@ export interface Announcement {
   readonly engine: string;
   /** The folder in which buildx keeps the user's builders. */
   readonly buildxStore: string;
+  /** The client's arguments, split at blanks. They may hold secrets. */
+  readonly words: readonly string[];
 }
 
 /** Returns null if the shim has not written all of it yet. */
 export function parseAnnouncement(text: string): Announcement | null {
-  const [command = '', context = '', engine = '', buildxStore = '', rest] = text.split('\0');
+  const [command = '', context = '', engine = '', buildxStore = '', line = '', rest] = text.split('\0');
   if (rest === undefined) return null;
-  return { createsProject: /^compose (?:up|run|watch|create)$/.test(command), context, engine, buildxStore };
+  const createsProject = /^compose (?:up|run|watch|create)$/.test(command);
+  return { createsProject, context, engine, buildxStore, words: line.split(' ') };
 }
 
 /** Each fails unless the program reaches the engine through the socket. Compose has no simpler command in all versions. */
@@ -52,12 +55,11 @@ const probes: Readonly<Record<ClientProgram, string>> = {
 /**
  * The script leads a client to the socket only if its subcommand can start or follow a container or takes a turn, its flags choose no
  * engine, its context has a unix socket, and a probe has passed through. Every other client costs no further process.
- * A subcommand that is misread leaves the client unobserved, so that faults are refused.
+ * A subcommand that is misread leaves the client unobserved, so that faults are refused. `found` is the path of the real program.
  */
-export function shimScript(program: ClientProgram): string {
+export function shimScript(program: ClientProgram, found: string): string {
   const { socket, called, unreachable, announcement, acceptance, buildxStore } = clientFiles;
-  const script = `${leaveShimFolder}
-__folder=\${${clientFolderVariable}-} __command=${program === 'docker' ? '' : "'compose '"}
+  const script = `__folder=\${${clientFolderVariable}-} __command=${program === 'docker' ? '' : "'compose '"}
 __socket=unix://$__folder/${socket} __client=$__folder/$$
 
 __follows() {
@@ -84,13 +86,13 @@ __connects() {
   [ -S "$__engine" ] && [ -w "$__engine" ] || return
   __store=\${BUILDX_CONFIG:-\${DOCKER_CONFIG:-$HOME/.docker}/buildx}
   case $__store in /*) ;; *) __store=$PWD/$__store ;; esac
-  printf '%s\\000' "$__command" "\${__found%% *}" "$__engine" "$__store" >"$__client${announcement}" || return
+  printf '%s\\000' "$__command" "\${__found%% *}" "$__engine" "$__store" "$*" >"$__client${announcement}" || return
   ${probes[program]} && { [ -e "$__client${acceptance}" ]; return; }
   mv -f "$__client${announcement}" "$__folder/${unreachable}"
   return 1
 }
 
-if { [ -n "$__folder" ] && true >"$__folder/${called}" && __follows "$@" && __connects; } >/dev/null 2>&1; then
+if { [ -n "$__folder" ] && true >"$__folder/${called}" && __follows "$@" && __connects "$@"; } >/dev/null 2>&1; then
   [ ! -d "$__client${buildxStore}" ] || export BUILDX_CONFIG="$__client${buildxStore}"
   if read -r __host <"$__client${acceptance}"; then export DOCKER_HOST="$__host"; fi
   exec ${program} --host "$__socket" "$@"
@@ -98,5 +100,5 @@ fi
 exec ${program} "$@"
 `;
   // A variable that the user has exported would reach the client with the script's value.
-  return script.replaceAll('__', '_clusterctl_');
+  return `${leaveShimFolder(found)}\n${script.replaceAll('__', '_clusterctl_')}`;
 }

@@ -82,6 +82,21 @@ export interface RunEnvironment {
   readonly stateDir: string;
 }
 
+/** What a process of `start` uses, and a test beside it must leave alone. Commands may hold secrets, so they are digests. */
+export interface Holdings {
+  readonly name: string;
+  readonly entry: string;
+  /** Its working folder, without links. */
+  readonly cwd: string;
+  readonly commandDigest: string;
+  /** The digest of its working folder and its expanded `stop` command. Null if it has none, or is down. */
+  readonly stopDigest: string | null;
+  /** The ids of the containers that its clients have started. */
+  readonly containers: readonly string[];
+  /** The ports that those containers publish. */
+  readonly published: readonly number[];
+}
+
 /** Injects, heals or lists faults. */
 export type FaultRequest =
   /** `fault` is a `FaultCommand`, validated by its handler. `words` is the fallback for supervisors without `fault`. */
@@ -118,6 +133,7 @@ export type ObserveRequest =
   | { readonly command: 'observation' }
   /** Asks for a status with `listening`, which is too expensive for every status. */
   | { readonly command: 'ports' }
+  | { readonly command: 'holdings' }
   /** Refused over TCP, because the reply may contain secrets. */
   | { readonly command: 'environment' }
   /**
@@ -216,7 +232,7 @@ export interface EventLine {
 }
 
 export type ControlReply =
-  /** `observation`, `fault`, `dashboard`, `endpoints` and `environment` are set if requested. */
+  /** `observation`, `fault`, `dashboard`, `endpoints`, `environment` and `holdings` are set if requested. */
   | {
       readonly ok: true;
       readonly status: RunStatus;
@@ -225,6 +241,7 @@ export type ControlReply =
       readonly dashboard?: DashboardSetup;
       readonly endpoints?: readonly string[];
       readonly environment?: RunEnvironment;
+      readonly holdings?: readonly Holdings[];
       /** Absent if there are none. */
       readonly warnings?: readonly ControlWarning[];
       /** The names of the request, with the process in place of each `leader` or `infra1`. */
@@ -322,6 +339,7 @@ export function parseRequest(line: string): ParsedRequest {
     case 'ports':
     case 'dashboard':
     case 'environment':
+    case 'holdings':
       return ok({ command });
     case 'events':
       return ok({ command, sinceMs: typeof sinceMs === 'number' ? sinceMs : null });

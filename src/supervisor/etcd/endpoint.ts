@@ -131,7 +131,7 @@ function firstWord(text: string, env: EnvironmentVariables): string | null {
 }
 
 /** Replaces `$NAME`, `${NAME}` and `${NAME:-default}` as a shell does. */
-function expanded(word: string, env: EnvironmentVariables): string {
+export function expanded(word: string, env: EnvironmentVariables): string {
   return word.replace(/\$(?:(\w+)|\{(\w+)(?::-([^{}]*))?\})/g, (_, a, b, other) => env[a ?? b] || (other ?? ''));
 }
 

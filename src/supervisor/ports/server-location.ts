@@ -7,6 +7,7 @@ import { answers } from '../../base/system/bind.ts';
 import { isHidden } from '../../base/system/proc.ts';
 import { system } from '../../base/system/system.ts';
 import { containerAddresses } from '../containers/container-addresses.ts';
+import { clientStartTimeoutMs } from '../containers/process-containers.ts';
 import type { Address } from '../participant.ts';
 import { sharedTable } from '../process/parts.ts';
 import type { SupervisedProcess } from '../process/process.ts';
@@ -31,8 +32,6 @@ export type ServerLocation =
 
 const inside = { type: 'inside' } as const;
 
-/** How long `locateServer` waits for a client that is starting. */
-export const clientStartTimeoutMs = 15_000;
 const clientPollMs = 100;
 
 /** What the system shows at one moment. Each table is read at its first use. */

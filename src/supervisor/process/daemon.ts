@@ -51,6 +51,7 @@ export class Daemon {
   /** The last signal that the instance was to get. */
   #told: Signal | null = null;
   #stop: 'unused' | 'running' | 'done' | 'failed' = 'unused';
+  #isStopWithheld = false;
   #isLost = false;
   #isClosed = false;
   #timer: NodeJS.Timeout | undefined;
@@ -93,16 +94,23 @@ export class Daemon {
   end(signal: Signal): void {
     const { stop = null } = this.#instance.spec;
     this.#told = signal;
-    if (stop === null || signal === 'SIGKILL') this.#instance.group.stop(signal, this.#instance.spec);
+    if (stop === null || this.#isStopWithheld || signal === 'SIGKILL')
+      this.#instance.group.stop(signal, this.#instance.spec);
     else this.#runStop(stop, signal);
     this.#lookIn(0);
+  }
+
+  /** The stop command will not run for this instance, not even if the supervisor is killed. */
+  withholdStop(): void {
+    this.#isStopWithheld = true;
+    this.#standby?.child.stdin?.end('\n');
   }
 
   /** Call this when the instance is over. Without a pid, only the stop command can end a killed or lost daemon. */
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    const standby = this.#standby;
+    const standby = this.#isStopWithheld ? null : this.#standby;
     const isNeeded = this.#pid === null && this.#stop === 'unused' && (this.#told === 'SIGKILL' || this.#isLost);
     if (standby !== null && isNeeded) this.closed = within(standby.exited, lastStopMs);
     standby?.child.stdin?.end(isNeeded ? '' : '\n');

@@ -1,5 +1,6 @@
 /** The newest instance of a process: starts its group, signals it, and finds what survives it. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { RequestScreen } from '../containers/owned-containers.ts';
 import type { ProcessContainers } from '../containers/process-containers.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import { Daemon } from './daemon.ts';
@@ -29,6 +30,8 @@ export interface ProcessEvents {
   onEnded(exit: Exit, wanted: boolean, again: boolean): void;
   /** Its state, or whether it is ready, may have changed. */
   onChanged(): void;
+  /** Decides on each request of a client about a container. Without it, all pass. */
+  readonly onContainerRequest?: RequestScreen;
 }
 
 type SignalEffect = Extract<Effect, { type: 'signal' }>;

@@ -12,7 +12,7 @@ import { isFailureNote, requestedExitNote } from '../history/exit-notes.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import type { Address } from '../participant.ts';
 import { checkedAddresses } from '../ready/checked-addresses.ts';
-import { reusesContainer } from '../ready/container-command.ts';
+import { reusesContainer, usesContainers } from '../ready/container-command.ts';
 import { findPriorListeners, type PriorListener, type PriorServers } from '../ready/prior-listeners.ts';
 import { Readiness } from '../ready/readiness.ts';
 import type { GracePeriod } from './grace-period.ts';
@@ -87,7 +87,7 @@ export class SupervisedProcess {
     this.#readiness = new Readiness(log, () => this.#changed());
     this.#hints = new Hints(log);
     this.#restarts = new Restarts(log);
-    this.containers = new ProcessContainers(shims, tag, () => this.#changed());
+    this.containers = new ProcessContainers(shims, tag, () => this.#changed(), events.onContainerRequest);
     this.#instance = new Instance(this, {
       tag,
       log,
@@ -256,6 +256,28 @@ export class SupervisedProcess {
     this.wish = null;
     this.#instance.grace.cutShort();
     this.#feed({ type: 'kill' });
+  }
+
+  /**
+   * Kills it so that it ends no server that it has not started: without a signal that a client or a trap could pass on,
+   * without its stop command, and without its borrowed containers.
+   */
+  killAlone(): void {
+    this.withholdStop();
+    this.containers.owned?.release();
+    this.kill();
+    this.group?.signal('SIGKILL');
+  }
+
+  /** The stop command will not run for the running instance, which gets the stop signal in its place. */
+  withholdStop(): void {
+    this.#instance.daemon?.withholdStop();
+  }
+
+  /** Resolves to whether it has to wait for its container before it counts as ready. See `awaitsContainer`. */
+  async isStartingContainer(): Promise<boolean> {
+    if (this.#spec.awaitsContainer !== true || this.#state.type !== 'running') return false;
+    return this.containers.isStarting(this.#spec, () => this.group?.findParts() ?? []);
   }
 
   /**
@@ -430,7 +452,10 @@ export class SupervisedProcess {
     });
     if (env === null) return;
     const priors = this.#priorServers(this.#priorListeners);
-    this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } }, priors);
+    // A script without a check is ready at once, before it has called any client.
+    const mayAwait = this.#spec.awaitsContainer && (ready.type !== 'started' || usesContainers(this.#spec.command));
+    const isEarly = mayAwait ? () => this.isStartingContainer() : undefined;
+    this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } }, priors, isEarly);
   }
 
   #ended(exit: Exit): void {

@@ -2,7 +2,8 @@
 import { createHash } from 'node:crypto';
 import { chmodSync, existsSync, lstatSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join, resolve } from 'node:path';
+import { delimiter, dirname, join, resolve } from 'node:path';
+import { shellWord } from '../../base/shell-word.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { isProgram } from './direct-command.ts';
 
@@ -13,16 +14,22 @@ type Scripts = Readonly<Record<string, string>>;
 const shimFolderPrefix = 'clusterctl-shims-';
 
 /**
- * Shell commands that remove all shims of the running program from the PATH, so that its name means the real program.
+ * Returns shell commands that remove all shims of the running program from the PATH, so that its name means the real program.
+ *
+ * A caller may find the shim on its own PATH, and pass on another or none, as Go's os/exec does when `Env` is set. It
+ * means the program that the shim has hidden, so the folder of `found` then comes first.
+ *
  * Variables have a prefix, because one that the user has exported would reach the program with the script's value.
  */
-export const leaveShimFolder = `_clusterctl_rest=$PATH: PATH=
+export function leaveShimFolder(found: string): string {
+  return `_clusterctl_rest=$PATH: _clusterctl_found=${shellWord(dirname(resolve(found)))}: PATH=
 while [ -n "$_clusterctl_rest" ]; do
   _clusterctl_first=\${_clusterctl_rest%%:*} _clusterctl_rest=\${_clusterctl_rest#*:}
-  case $_clusterctl_first in */${shimFolderPrefix}*/*) [ ! -e "$_clusterctl_first/\${0##*/}" ] || continue ;; esac
+  case $_clusterctl_first in */${shimFolderPrefix}*/*) [ ! -e "$_clusterctl_first/\${0##*/}" ] || { _clusterctl_found=; continue; } ;; esac
   PATH=$PATH$_clusterctl_first:
 done
-PATH=\${PATH%:}`;
+PATH=$_clusterctl_found\${PATH%:}`;
+}
 
 /**
  * Returns the folder with these shims, and writes those that are missing. All runs of the user share the folder, so none
@@ -37,6 +44,14 @@ export function installShims(scripts: Scripts): string | null {
 /** Returns the PATH with the folder of shims first. */
 export function withShims(folder: string, path: string): string {
   return path === '' ? folder : `${folder}${delimiter}${path}`;
+}
+
+/** Returns the PATH without the shims of any run, such as a test around this one. */
+export function withoutShims(path: string): string {
+  return path
+    .split(delimiter)
+    .filter((folder) => !folder.includes(`/${shimFolderPrefix}`))
+    .join(delimiter);
 }
 
 function installIn(parent: string, scripts: Scripts): string | null {

@@ -55,6 +55,8 @@ export interface ProcessSpec extends CopiedSettings {
   /** Lines to log when it starts. */
   readonly greeting: readonly string[];
   readonly ready: ReadyCheck;
+  /** Present if it is not ready while its client is still starting a container, whatever its check says. */
+  readonly awaitsContainer?: true;
   /** Variables that have other values for its ready check. */
   readonly readyEnv?: EnvironmentVariables;
   /** The names of the processes that must be ready before it starts. */

@@ -65,7 +65,8 @@ export function portsIn(command: string, env: EnvironmentVariables): readonly nu
   );
 }
 
-function localAddressesOf(url: string): readonly Address[] {
+/** Returns the loopback addresses that a URL stands for. Empty if it names another host. */
+export function localAddressesOf(url: string): readonly Address[] {
   if (!URL.canParse(url)) return [];
   const parsed = new URL(url);
   const port = Number(parsed.port || (parsed.protocol === 'https:' ? 443 : 80));

@@ -18,6 +18,7 @@ export class Readiness {
   /** When the instance was started, on the clock of `performance.now`, and its variables. */
   #startMs = 0;
   #env: ShellPlace['env'] = {};
+  #isEarly: Watched['isEarly'];
 
   constructor(log: LogChannel, onChanged: () => void) {
     this.#log = log;
@@ -35,7 +36,8 @@ export class Readiness {
   }
 
   /** Call this when an instance has started. */
-  begin(check: ReadyCheck, { cwd, env }: ShellPlace, priors?: PriorServers): void {
+  begin(check: ReadyCheck, { cwd, env }: ShellPlace, priors?: PriorServers, isEarly?: Watched['isEarly']): void {
+    this.#isEarly = isEarly;
     this.#startMs = performance.now();
     this.#env = env;
     this.#isRunning = true;
@@ -60,8 +62,8 @@ export class Readiness {
 
   #poll(check: ReadyCheck, cwd: string, priors?: PriorServers): void {
     this.#watch = null;
-    this.#ready = check.type === 'started';
-    if (check.type === 'started' || check.type === 'finished') return;
+    this.#ready = check.type === 'started' && this.#isEarly === undefined;
+    if (this.#ready || check.type === 'finished') return;
     let lostMs = this.#startMs;
     const listen: Watched['listen'] = (onOutput, signal) => {
       this.#log.listen(onOutput, signal);
@@ -69,7 +71,7 @@ export class Readiness {
     };
     this.#watch = new ReadyWatch(
       check,
-      { cwd, env: this.#env, listen, priors },
+      { cwd, env: this.#env, listen, priors, isEarly: this.#isEarly },
       {
         onReady: () => {
           const afterMs = Math.round(performance.now() - this.#startMs);

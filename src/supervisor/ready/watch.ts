@@ -19,6 +19,8 @@ const livenessIntervalMs = 1_000;
 const conflictIntervalMs = 500;
 /** A container client exits within this time if the port belongs to another project's container. */
 const containerStartMs = 3_000;
+/** The interval at which a starting container is looked for. */
+const containerIntervalMs = 100;
 /** An etcd prints this when it begins to serve clients. The check is then repeated at once. */
 const servesClients = 'ready to serve client requests';
 /** A process counts as lost after this many failed attempts in a row. A single one may be a coincidence. */
@@ -27,6 +29,8 @@ const failuresUntilLost = 2;
 export interface Watched extends ShellPlace {
   /** The check is not attempted while one of these servers would answer it. */
   readonly priors?: PriorServers | undefined;
+  /** Resolves to true while the process cannot be the one that passes the check, because its container has yet to start. */
+  readonly isEarly?: (() => Promise<boolean>) | undefined;
   /** Passes its output to `onOutput`, in blocks of lines, until `signal` aborts. */
   listen(onOutput: (block: Buffer) => void, signal: AbortSignal): void;
 }
@@ -53,11 +57,12 @@ export class ReadyWatch {
   #conflict: string | null = null;
   #warning: string | undefined;
 
-  constructor(check: Exclude<ReadyCheck, { type: 'started' | 'finished' }>, watched: Watched, events: ReadyEvents) {
+  constructor(check: Exclude<ReadyCheck, { type: 'finished' }>, watched: Watched, events: ReadyEvents) {
     this.#events = events;
     this.#reason = `waiting for ${describeCheck(check)}`;
     this.#slowTimer = setTimeout(() => events.onSlow(this.#conflict ?? this.#reason), slowAfterMs).unref();
     if (check.type === 'log') this.#listen(check.pattern, watched);
+    else if (check.type === 'started') void this.#untilDue(watched).then(() => this.#ready());
     else void this.#poll(check, watched);
   }
 
@@ -97,6 +102,8 @@ export class ReadyWatch {
     while (!signal.aborted) {
       const result = await this.#attempt(check, watched);
       if (result.type === 'passed') {
+        // Another server may have passed, so only an attempt after the container's start counts.
+        if (await this.#untilDue(watched)) continue;
         this.#ready();
         break;
       }
@@ -106,6 +113,17 @@ export class ReadyWatch {
     }
     // A command is not run again once it has succeeded: that would be a new process every second.
     if (check.type !== 'exec') await this.#keepPolling(check, watched);
+  }
+
+  /** Waits while `isEarly` holds. Resolves to whether it had to wait. */
+  async #untilDue({ isEarly }: Watched): Promise<boolean> {
+    let hasWaited = false;
+    while (!this.#abort.signal.aborted && (await isEarly?.())) {
+      hasWaited = true;
+      this.#reason = 'waiting for its container to start';
+      await pause(containerIntervalMs);
+    }
+    return hasWaited;
   }
 
   async #untilReleased({ listeners, isOwnContainer }: PriorServers): Promise<void> {

@@ -14,8 +14,9 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
+import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
 import { freePorts } from '../../support/ports.ts';
 
 const root = join(import.meta.dirname, '../../..');
@@ -200,6 +201,93 @@ it('commands reach the test, although .env and their flags name the running deve
   await succeed('clusterctl test', commands.join(' && '));
   const elsewhere = await run('sh -c', 'cd .. && clusterctl endpoints --shell');
   expect(elsewhere).toEqual({ code: 1, output: expect.stringContaining('no supervisor runs') });
+});
+
+describe('beside the development copies of its entries', () => {
+  /** `web` keeps one connection to `db`, unless LAZY is set. */
+  const stack = {
+    'db.cjs': `require('net').createServer((c) => c.on('error', () => {}).resume()).listen(process.env.PORT, '127.0.0.1');`,
+    'web.cjs': `const port = process.env.DB_URL?.split(':').at(-1) ?? process.env.CLUSTERCTL_PORT_DB;
+      if (!process.env.LAZY) require('net').connect(port, '127.0.0.1').on('error', () => {}).resume();
+      require('http').createServer((_, response) => response.end()).listen(process.env.PORT, '127.0.0.1');`,
+    Procfile: 'db: node db.cjs\nweb: node web.cjs',
+  };
+  const settings = (db = 'ready: port', web = 'ready: port', rest = ''): void =>
+    write('clusterctl.yaml', `basePort: auto\nprocesses: { db: { ${db} }, web: { ${web}, dependsOn: [db] } }\n${rest}`);
+  const scenario = (more: string): void =>
+    write(
+      's.yaml',
+      `cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ fault: kill db, for: 100ms }, { run: touch ran }]\n${more}`,
+    );
+  const processes = async (): Promise<RunStatus['processes']> =>
+    JSON.parse(await succeed('clusterctl status --json')).processes;
+
+  /** Resolves to the ports of development. `check` fails unless it still has the same processes. */
+  async function develop(
+    db?: string,
+  ): Promise<{ db: number | null | undefined; web: number | null | undefined; check(): Promise<void> }> {
+    for (const [file, text] of Object.entries(stack)) write(file, text);
+    settings(db);
+    await succeed('clusterctl start --detach');
+    const before = await processes();
+    const check = async (): Promise<void> =>
+      expect((await processes()).map(({ pid, ready }) => [pid, ready])).toEqual(before.map(({ pid }) => [pid, true]));
+    return { db: before[0]?.port, web: before[1]?.port, check };
+  }
+
+  it('each entry point refuses a ready check of the development server, and its stop command', async () => {
+    const development = await develop('ready: port, stop: touch stopped');
+    for (const line of entryPoints) await expectRefusal(line, 'its stop command would stop the development server');
+    settings(`shareData: true, ready: { exec: 'true --port ${development.db}' }`);
+    for (const line of entryPoints) await expectRefusal(line, `its ready check names port ${development.db}`);
+
+    settings('autostart: false, stop: touch stopped');
+    await expectRefusal('clusterctl test touch ran', 'its stop command would stop the development server');
+    expect(existsSync(join(cwd, 'stopped'))).toBe(false);
+    await development.check();
+  }, 240_000);
+
+  it('a test with its own ports says nothing, also if a check names the server of another entry', async () => {
+    const development = await develop();
+    settings('ready: port', `ready: { exec: 'true --port ${development.db} --timeout ${development.web}' }`);
+    expect(await succeed('clusterctl test true')).toBe('');
+    settings();
+    scenario('probes: { page: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", outage: < 1m } }');
+    expect(await succeed('clusterctl chaos run s.yaml')).not.toMatch(/warning|hint/);
+    await development.check();
+  });
+
+  it('a scenario is inconclusive if a probe or an expectation names development', async () => {
+    const { web } = await develop();
+    const reason = `reaches localhost:${web}, which is web of clusterctl start`;
+    scenario(`probes: { page: { http: "http://127.0.0.1:${web}/", outage: < 1m } }`);
+    await expectRefusal('clusterctl chaos explore s.yaml --plan', `the probe page ${reason}`);
+    expect(await run('clusterctl chaos run s.yaml')).toEqual({
+      code: 3,
+      output: expect.stringContaining('use $CLUSTERCTL_PORT_WEB'),
+    });
+    expect(existsSync(join(cwd, 'ran'))).toBe(false);
+
+    scenario(`expect: { http: "http://127.0.0.1:${web}/" }`);
+    expect(await run('clusterctl chaos run s.yaml')).toEqual({ code: 3, output: expect.stringContaining(reason) });
+  });
+
+  it('a process that calls development makes a scenario inconclusive and a test warn, unless it is a service', async () => {
+    const { db } = await develop();
+    const reason = `web reaches localhost:${db} (DB_URL), which is db of clusterctl start`;
+    write('.env', `DB_URL=tcp://localhost:${db}`);
+    scenario('');
+    await expectRefusal('clusterctl chaos run s.yaml', reason);
+    await expectRefusal('clusterctl chaos explore s.yaml --plan', reason);
+    expect(await succeed('clusterctl test true')).toContain(`warning: ${reason}`);
+    expect(await succeed('node library.mjs')).toContain(reason);
+
+    write('.env', `DB_URL=tcp://localhost:${db}\nLAZY=1`);
+    expect(await succeed('clusterctl chaos run s.yaml')).toContain(`web may reach localhost:${db} (DB_URL)`);
+    write('.env', `DB_URL=tcp://localhost:${db}`);
+    settings(undefined, undefined, 'services: { shared: { env: DB_URL } }');
+    expect(await succeed('clusterctl chaos run s.yaml')).not.toContain('clusterctl start');
+  }, 240_000);
 });
 
 it('damage --wipe is refused for a member with --wal-dir', async () => {

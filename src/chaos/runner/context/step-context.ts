@@ -9,10 +9,12 @@ import type { ShellPlace } from '../../../base/shell.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
 import { relayedCommand } from '../../../run/command-route.ts';
 import type { Run } from '../../../run/run.ts';
+import type { CallWatch } from '../../../run/sharing/call-watch.ts';
 import { followingEndpoints } from '../../../run/sharing/etcdctl-env.ts';
 import { besideRunEnv, withVariables } from '../../../run/variables.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import { etcdHealth } from '../../../supervisor/ready/attempt.ts';
+import type { Check } from '../../../supervisor/ready/check.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { AssertionFiles } from '../assertions/assertion-files.ts';
 import { FaultWatch } from '../faults/fault-watch.ts';
@@ -47,6 +49,8 @@ export interface StepContextOptions {
   readonly faults?: FaultWatch;
   /** Whether the first violation aborts `interrupted`. */
   readonly failsFast?: boolean;
+  /** Keeps checks from the servers of development. Without it, all checks are attempted. */
+  readonly calls?: CallWatch;
   /** Shows a warning at once. `line` is that of its cause in the scenario. */
   readonly warn?: (text: string, line?: number) => void;
 }
@@ -105,6 +109,11 @@ export class StepContext {
 
   warn(text: string, line?: number): void {
     this.#options.warn?.(text, line);
+  }
+
+  /** Returns false, and ends the run, if an expanded check names a server of development. `name` says whose check it is. */
+  admits(check: Check, name = 'a check of the scenario'): boolean {
+    return this.#options.calls?.admits(name, check, () => this.run.sharedEnvironment(this.#variables())) ?? true;
   }
 
   /** Call this as soon as a check is certain to fail. */

@@ -25,12 +25,16 @@ interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus' | 'variabl
 /** Resolves when nothing of a command is alive any more. That cleanup is not part of the measured time. */
 export async function timedAttempt(
   written: Check<string | number>,
-  context: Pick<StepContext, 'clock' | 'expand' | 'end' | 'variable'>,
+  context: Pick<StepContext, 'clock' | 'expand' | 'end' | 'variable'> & Partial<Pick<StepContext, 'admits'>>,
   { timeoutMs, signal, start, ...options }: AttemptOptions,
 ): Promise<TimedAttempt> {
   const check = expandCheck(written, context);
   const { variable } = context;
   const askedMs = context.clock.monotonicMs();
+  if (context.admits?.(check) === false) {
+    const result = { type: 'unavailable', code: 'no-response', message: 'names a server of development' } as const;
+    return { askedMs, answeredMs: askedMs, result };
+  }
   // This is outside of the attempt, so that a log file that cannot be opened is not blamed on the application.
   const program = check.type === 'exec' ? start(check.command) : null;
   let exitedMs: number | undefined;
@@ -52,7 +56,7 @@ export async function timedAttempt(
   return { askedMs, answeredMs: exitedMs ?? context.clock.monotonicMs(), result };
 }
 
-function expandCheck(check: Check<string | number>, context: Pick<StepContext, 'expand'>): Check {
+export function expandCheck(check: Check<string | number>, context: Pick<StepContext, 'expand'>): Check {
   if (check.type === 'port') return { ...check, port: Number(context.expand(String(check.port))) };
   if (check.type !== 'http') return check;
   // Any other variable may be text that the response really contains.

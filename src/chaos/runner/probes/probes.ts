@@ -5,6 +5,7 @@ import type { Run } from '../../../run/run.ts';
 import type { CheckReport, ProbeResult } from '../../result/result.ts';
 import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { expandCheck } from '../context/timed-attempt.ts';
 import type { ObservedRun } from '../faults/observed-run.ts';
 import { pause } from '../waits.ts';
 import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts';
@@ -25,6 +26,7 @@ type ProbesContext = ProbeContext &
     | 'unprovenProbes'
     | 'lostProbes'
     | 'noteViolation'
+    | 'admits'
   > & { readonly run: ObservedRun & Pick<Run, 'listen' | 'allUnfinished'> };
 
 export class Probes {
@@ -77,6 +79,15 @@ export class Probes {
   #processesOf({ process, ports }: BoundProbe): readonly string[] {
     return this.#context.run.supervisor.processes.flatMap(({ spec: { name, port } }) =>
       process === name || (port !== null && ports.includes(port)) ? name : [],
+    );
+  }
+
+  /** Returns false, and ends the run, if a probe names a server of development. The variables of a ready check are its own. */
+  areAdmitted(): boolean {
+    const context = this.#context;
+    return this.#polled.every(
+      ({ name, check, process }) =>
+        process !== undefined || context.admits(expandCheck(check, context), `the probe ${name}`),
     );
   }
 

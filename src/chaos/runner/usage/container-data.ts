@@ -1,22 +1,31 @@
 /** What the containers of a run mean for data: which of it is the user's, and which failures a loss of it excuses. */
 import { isWithin } from '../../../base/paths.ts';
 import type { Run } from '../../../run/run.ts';
+import { isExclusive } from '../../../run/sharing/container-check.ts';
+import type { Mount } from '../../../supervisor/containers/container.ts';
 import { realPath } from '../../../supervisor/control/path.ts';
 import type { Outcome } from '../../result/result.ts';
 import type { ContainerData } from '../../topology.ts';
 
 /** Resolves to the containers, volumes and folders that outlive the run, and to which its containers can write. */
-export async function containerDataOf({ supervisor }: Run, stateDir: string): Promise<readonly ContainerData[]> {
+export async function containerDataOf(
+  { supervisor, options }: Run,
+  stateDir: string,
+): Promise<readonly ContainerData[]> {
   await Promise.all(supervisor.processes.map(({ containers }) => containers.untilStarted()));
-  return supervisor.processes.flatMap(({ spec: { name: process }, containers }) =>
-    containers.known.flatMap(({ name, isAutoRemoved, volumes, folders }): readonly ContainerData[] => [
+  return supervisor.processes.flatMap(({ spec: { name: process, shareData }, containers }) => {
+    const mounted = (type: Mount['type'], name: string): ContainerData => {
+      const mayShare = shareData === true || !isExclusive({ type, name, isWritable: true }, options.procfile);
+      return { process, type, name, ...(!mayShare && { isExclusive: true }) };
+    };
+    return containers.known.flatMap(({ name, isAutoRemoved, volumes, folders }): readonly ContainerData[] => [
       ...(isAutoRemoved ? [] : [{ process, type: 'container', name } as const]),
-      ...volumes.map((volume) => ({ process, type: 'volume', name: volume }) as const),
+      ...volumes.map((volume) => mounted('volume', volume)),
       ...folders
         .filter((folder) => !isWithin(realPath(stateDir), realPath(folder)))
-        .map((folder) => ({ process, type: 'folder', name: folder }) as const),
-    ]),
-  );
+        .map((folder) => mounted('folder', folder)),
+    ]);
+  });
 }
 
 /** A failure says nothing about the application once a fault has removed the files of a container. */

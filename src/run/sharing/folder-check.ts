@@ -1,0 +1,234 @@
+/**
+ * Checks the folders and ports of a test's etcds. `start` records the folders of its etcds, and a test compares its own
+ * with them.
+ *
+ * A folder is learned at the earliest of three moments:
+ * 1. Before anything starts, from the flags, variables and config file of an entry that runs etcd.
+ * 2. In a test, when a script or a shell expression calls the `etcd` on its PATH (etcd-shim.ts).
+ * 3. When any other member is ready, from its open files. etcd has then written to the folder, but no client has.
+ */
+import { statSync } from 'node:fs';
+import { isWarning, type Notice } from '../../base/notice.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
+import { tryOr } from '../../base/try-or.ts';
+import { locateDataFolder } from '../../faults/disk/folder.ts';
+import { realPath } from '../../supervisor/control/path.ts';
+import { proxyAddress, runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
+import type { SupervisedProcess } from '../../supervisor/process/process.ts';
+import type { ProcessSpec } from '../../supervisor/process/spec.ts';
+import { procfileOf, type RunOptions, stateDirOf } from '../options.ts';
+import type { EtcdCall } from '../process-endpoint.ts';
+import { DataRecords } from './data-records.ts';
+import { configuredFolders, dataIn, isLiteralEtcd, openFolders, showsEtcdFolder } from './etcd-folders.ts';
+import { etcdShimEnv, respondToShims } from './etcd-shim.ts';
+import { busyListenPorts, busyProxyPort, liveEndpointProblem } from './live-etcd.ts';
+import { consentAdvice, type EtcdFolder, folderNotice } from './rules.ts';
+
+const shimPollMs = 100;
+/** How long after its readiness a member's files are looked for. A ready check of the user's may pass before etcd runs. */
+const observationMs = 10_000;
+const observationIntervalMs = 1_000;
+/** With these arguments etcd opens no folder. */
+const helpFlag = /\s--?(?:version|h|help)(?:\s|$)/;
+
+export interface FolderEvents {
+  /** Gets the reason if a process that has already started turns out to use what is not the test's. */
+  onRefused(reason: string): void;
+  warnOnce(text: string): void;
+}
+
+export class FolderCheck {
+  readonly #options: RunOptions;
+  readonly #requestFolder: string | null;
+  readonly #events: FolderEvents;
+  readonly #records: DataRecords;
+  readonly #startMs = Date.now();
+  readonly #specs = new Map<string, ProcessSpec>();
+  /** The processes whose folders are known exactly, or are no longer looked for. */
+  readonly #settled = new Set<string>();
+  /** The folders that the test may use. A member that restarts finds its own data there. */
+  readonly #accepted = new Set<string>();
+  /** When the open files of a process were first and last listed. */
+  readonly #observations = new Map<string, { readonly firstMs: number; readonly lastMs: number }>();
+  #shimTimer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+  /** Data that a process of this run has created, as by copying a fixture, is the test's own. */
+  readonly #hasOldData = (folder: EtcdFolder): boolean => hasDataSince(folder, this.#startMs);
+
+  /** `requestFolder` is a private folder of the run. Without one, calls of etcd are not observed. */
+  constructor(options: RunOptions, requestFolder: string | null, events: FolderEvents) {
+    this.#options = options;
+    this.#requestFolder = requestFolder;
+    this.#events = events;
+    this.#records = new DataRecords(options.members === null ? procfileOf(options) : null);
+  }
+
+  /** Resolves to the process as it may start, or to the refusal. `isNew` is false if the run has the process already. */
+  async admit(spec: ProcessSpec, isNew: boolean): Promise<Result<ProcessSpec, string>> {
+    const { name, command } = spec;
+    const { isIsolated } = this.#options;
+    this.#specs.set(name, spec);
+
+    const portProblems = isIsolated && isNew ? await portProblemsOf(spec) : [];
+    if (portProblems.length > 0) return err(portProblems.map((problem) => `${name}: ${problem}`).join('\n'));
+
+    // A process without autostart may never run, so its folders count only once it does.
+    const isEtcd = (runsEtcdMember(command) || showsEtcdFolder(command)) && spec.isManual !== true;
+    const refusal = isEtcd ? this.#use(spec, spec.cwd, await configuredFolders(spec), hasData) : null;
+    if (refusal !== null) return err(refusal);
+    if (isIsolated && spec.endpoint === null) this.#warnOfDeclaredData(spec);
+
+    const isExact = spec.inProcess !== undefined || (isEtcd && isLiteralEtcd(command));
+    if (isExact) this.#settle(spec);
+    return ok(isExact || !isIsolated ? spec : this.#withShim(spec));
+  }
+
+  /** Call this whenever a process may have become ready, and about once a second. */
+  observe(processes: readonly SupervisedProcess[]): void {
+    for (const process of processes) {
+      const { spec, ready } = process;
+      if (spec.endpoint !== null && ready && !this.#settled.has(spec.name)) this.#observeFiles(process);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#shimTimer);
+  }
+
+  #observeFiles(process: SupervisedProcess): void {
+    const { spec } = process;
+    const nowMs = Date.now();
+    const { firstMs, lastMs } = this.#observations.get(spec.name) ?? { firstMs: nowMs, lastMs: 0 };
+    if (nowMs - lastMs < observationIntervalMs) return;
+    this.#observations.set(spec.name, { firstMs, lastMs: nowMs });
+
+    const folders = openFolders(process);
+    if (folders.length > 0) {
+      const refusal = this.#use(spec, spec.cwd, folders, this.#hasOldData);
+      this.#settle(spec);
+      if (refusal !== null) this.#events.onRefused(`${refusal}\n  The folder was not known until etcd had opened it.`);
+      return;
+    }
+
+    if (spec.ready.type === 'etcd' || nowMs - firstMs > observationMs) this.#settled.add(spec.name);
+    if (this.#options.isIsolated && spec.shareData !== true && spec.data?.isInStateDir !== true)
+      this.#events.warnOnce(
+        `${spec.entry}: cannot see where its etcd keeps its data, so the test may share it with clusterctl start: ` +
+          `if tests may change that data, ${consentAdvice(spec.entry)}`,
+      );
+  }
+
+  #withShim(spec: ProcessSpec): ProcessSpec {
+    const folder = this.#requestFolder;
+    if (folder === null) return spec;
+    if (this.#shimTimer === undefined) this.#pollShims(folder);
+    return { ...spec, env: { ...spec.env, ...etcdShimEnv(folder, spec.name, spec.env['PATH'] ?? '') } };
+  }
+
+  #pollShims(folder: string): void {
+    if (this.#isClosed) return;
+    this.#shimTimer = setTimeout(() => {
+      respondToShims(folder, (name, call) => this.#acceptsCall(name, call)).then(
+        () => this.#pollShims(folder),
+        (error: unknown) => this.#events.onRefused(`cannot check the folders of an etcd: ${messageOf(error)}`),
+      );
+    }, shimPollMs).unref();
+  }
+
+  async #acceptsCall(name: string, call: EtcdCall): Promise<boolean> {
+    const spec = this.#specs.get(name);
+    if (spec === undefined || !runsEtcdMember(call.command) || helpFlag.test(call.command)) return true;
+
+    if ([...this.#specs.values()].every(({ endpoint }) => endpoint === null))
+      this.#events.warnOnce(
+        `${spec.entry} runs an etcd that the test does not know as a member, so etcdctl may reach your development etcd: ` +
+          `give its client URL as processes: { ${spec.entry}: { etcd: { endpoint: URL } } } in clusterctl.yaml`,
+      );
+
+    // At a restart, the previous instance may still hold the ports.
+    const [busy] = this.#settled.has(name) ? [] : await busyListenPorts(call);
+    const folders = await configuredFolders(call);
+    const refusal = busy === undefined ? this.#use(spec, call.cwd, folders, this.#hasOldData) : `${name}: ${busy}`;
+    this.#settle(spec);
+    if (refusal !== null) this.#events.onRefused(refusal);
+    return refusal === null;
+  }
+
+  /** Records the folders of `start`, or judges those of a test. Returns the refusal, if any. */
+  #use(
+    spec: ProcessSpec,
+    cwd: string,
+    folders: readonly EtcdFolder[],
+    hadData: (folder: EtcdFolder) => boolean,
+  ): string | null {
+    const refusals: string[] = [];
+    for (const folder of folders) {
+      // The list of known clusters has the data folders of generated members.
+      if (this.#accepted.has(folder.path) || (spec.generated !== null && folder.flag === 'data-dir')) continue;
+      if (!this.#options.isIsolated) {
+        this.#record(() => this.#records.setOwner(folder.path, 'start'));
+        continue;
+      }
+
+      const notice = this.#judge(spec, cwd, folder, hadData(folder));
+      if (notice !== null && !isWarning(notice)) {
+        refusals.push(notice);
+        continue;
+      }
+      if (notice !== null) this.#events.warnOnce(notice.text);
+      this.#accepted.add(folder.path);
+    }
+    return refusals.length === 0 ? null : refusals.join('\n');
+  }
+
+  #judge({ name, entry, shareData }: ProcessSpec, cwd: string, folder: EtcdFolder, hadData: boolean): Notice | null {
+    if (shareData === true || locateDataFolder(folder.path, stateDirOf(this.#options)).isInStateDir) return null;
+    const owner = this.#records.ownerOf(folder.path, name);
+    // The user has deleted the development data, so the next test will find only what this one writes.
+    if (!hadData && owner !== 'unknown') this.#record(() => this.#records.setOwner(folder.path, 'test'));
+    return folderNotice({ ...folder, entry, cwd: realPath(cwd), owner: hadData ? owner : null });
+  }
+
+  #warnOfDeclaredData({ entry, data, shareData }: ProcessSpec): void {
+    if (data === undefined || data.isInStateDir || shareData === true) return;
+    this.#events.warnOnce(
+      `${entry}: its data folder ${data.path} is outside the state folder, so the test changes it for good: ` +
+        `keep it below $CLUSTERCTL_STATE_DIR, or ${consentAdvice(entry)}`,
+    );
+  }
+
+  #settle({ name, generated }: ProcessSpec): void {
+    this.#settled.add(name);
+    if (!this.#options.isIsolated && generated === null) this.#record(() => this.#records.setComplete(name));
+  }
+
+  /** A home that is full or read-only must not keep a run from starting. */
+  #record(write: () => void): void {
+    try {
+      write();
+    } catch (error) {
+      this.#events.warnOnce(`cannot record the folders of etcd, so tests may not refuse them: ${messageOf(error)}`);
+    }
+  }
+}
+
+async function portProblemsOf(spec: ProcessSpec): Promise<readonly string[]> {
+  const proxy = spec.isManual === true ? null : proxyAddress(spec.command, spec.env);
+  if (proxy !== null) return busyProxyPort(proxy);
+  if (spec.endpoint === null || spec.generated !== null) return [];
+  const busy = runsEtcdMember(spec.command) ? await busyListenPorts(spec) : [];
+  if (busy.length > 0) return busy;
+  const live = await liveEndpointProblem(spec.endpoint);
+  return live === null ? [] : [live];
+}
+
+function hasData(folder: EtcdFolder): boolean {
+  return dataIn(folder).length > 0;
+}
+
+/** Whether the folder had data at this time. On a file system without birth times, all data counts as old. */
+function hasDataSince(folder: EtcdFolder, timeMs: number): boolean {
+  return dataIn(folder).some((path) => tryOr(() => statSync(path).birthtimeMs, 0) < timeMs);
+}

@@ -1,0 +1,130 @@
+/** Tests beside the containers of a running `start`. test/run/container-check.test.ts decides the other rows. */
+import { it, type TestContext } from 'vitest';
+import { until } from '../support/until.ts';
+import { dockerProjects, redis } from './docker-project.ts';
+
+const open = dockerProjects();
+
+const entryPoints = [
+  '../bin/clusterctl test touch ran',
+  '../bin/clusterctl chaos run s.yaml',
+  '../bin/clusterctl chaos explore s.yaml --plan',
+  'node library.mjs',
+];
+const tests = {
+  's.yaml': 'cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ run: touch ran }]',
+  'library.mjs': `import { writeFileSync } from 'node:fs';
+    import { startCluster } from '../dist/index.js';
+    const cluster = await startCluster({ procfile: 'Procfile' });
+    writeFileSync('ran', '');
+    await cluster.close();`,
+};
+/** The check names no port, so only the order of events keeps development from passing it. */
+const ready = 'processes: { cache: { ready: { exec: sh ping.sh } } }';
+const fixed = { 'ping.sh': 'redis-cli -p @PORT ping', 'clusterctl.yaml': ready };
+const ownPort = { 'ping.sh': 'redis-cli -p $PORT ping', 'clusterctl.yaml': ready };
+const runWith = (flags: string): string => `cache: docker run --rm --name @NAME-$$ ${flags} @IMAGE ${redis} --dir /tmp`;
+const compose = (services: object): string => JSON.stringify({ name: '@NAME', services });
+const cache = { image: '@IMAGE', command: redis, ports: ['127.0.0.1:@PORT:6379'] };
+
+/** Starts development, and stores a key that only its first container has. */
+async function develop(test: TestContext, files: Readonly<Record<string, string>>, before = 'true') {
+  const project = await open(test, { ...tests, ...files });
+  await project.shell(before);
+  await project.start();
+  const [first] = (await project.status()).processes;
+  const port = files['ping.sh']?.includes('$PORT') ? first?.port : project.port;
+  await project.shell(`until redis-cli -p ${port} set mine precious; do sleep 0.1; done`);
+  await until(async () => !(await project.states()).includes('created'), { what: 'all containers', everyMs: 100 });
+  const snapshot = async () => ({
+    ids: (await project.ids()).sort(),
+    states: await project.states(),
+    pids: (await project.status()).processes.map(({ pid }) => pid),
+    key: await project.shell(`redis-cli -p ${port} get mine`),
+  });
+  const expected = await snapshot();
+  const expectUnharmed = async (): Promise<void> => test.expect(await snapshot()).toEqual(expected);
+  const expectRefusal = async (reason: RegExp, lines = entryPoints.slice(0, 1)): Promise<void> => {
+    for (const line of lines) {
+      const output = await project.shell(`${line} 2>&1; echo "exit $?"; ls ran 2>/dev/null; true`);
+      test.expect(output, line).toMatch(reason);
+      test.expect(output, line).toMatch(/exit [13]$/);
+      await expectUnharmed();
+    }
+  };
+  return { ...project, expectUnharmed, expectRefusal };
+}
+
+const takeover = /would take over the container \S+, which \w+ of clusterctl start/;
+
+it.concurrent('each entry point refuses the volume of development', async (test) => {
+  const project = await develop(test, { ...ownPort, Procfile: runWith('-p 127.0.0.1:$PORT:6379 -v @NAME:/tmp') });
+  await project.expectRefusal(/the running container \S+ has the volume/, entryPoints);
+});
+
+it.concurrent("each entry point refuses development's Compose service, also with shareData", async (test) => {
+  const settings = ready.replace('ready:', 'shareData: true, ready:');
+  const project = await develop(test, {
+    ...fixed,
+    'clusterctl.yaml': settings,
+    Procfile: 'cache: docker compose up cache',
+  });
+  await project.expectRefusal(takeover, entryPoints);
+});
+
+it.concurrent('Compose does not replace the container of development, and leaves no successor', async (test) => {
+  const services = { cache: { ...cache, ports: ['127.0.0.1:$PORT:6379'] } };
+  const project = await develop(test, {
+    ...ownPort,
+    'compose.yaml': compose(services),
+    Procfile: 'cache: docker compose up cache',
+  });
+  await project.expectRefusal(takeover);
+});
+
+it.concurrent.for([
+  ['detached', 'true'],
+  ['and has found running', 'docker compose up -d'],
+])('a dependency that start has brought up %s is safe from a trap and a stop command', async ([, before], test) => {
+  const app = { image: '@IMAGE', command: 'sleep 1000', depends_on: ['cache'], stop_grace_period: '0s' };
+  const files = { 'compose.yaml': compose({ cache, app }), Procfile: 'app: docker compose up -d app && sleep 1000' };
+  const project = await develop(
+    test,
+    { ...files, 'clusterctl.yaml': 'processes: { app: { ready: { exec: redis-cli -p @PORT ping } } }' },
+    before,
+  );
+  await project.shell(
+    `rm Procfile clusterctl.yaml; echo 'db: trap "docker compose down" EXIT TERM; docker compose up cache' > Procfile`,
+  );
+  await project.shell(`echo 'processes: { db: { stop: docker compose down } }' > clusterctl.yaml`);
+  await project.expectRefusal(takeover);
+});
+
+it.concurrent.for([
+  ['a script as its check', fixed],
+  ['no check', {}],
+] as const)('the command does not run while a container with %s fails to get its port', async ([, files], test) => {
+  const project = await develop(test, { ...files, Procfile: runWith('-p 127.0.0.1:@PORT:6379') });
+  await project.expectRefusal(/cache exited with code 125/);
+});
+
+it.concurrent('a container with $PORT and the state folder runs beside development without a message', async (test) => {
+  const mounts = '-v "$CLUSTERCTL_STATE_DIR/db:/tmp" -v "$PWD:/src" -v "$PWD/ping.sh:/ping.sh" -v @NAME:/seed:ro';
+  const project = await develop(test, { ...ownPort, Procfile: runWith(`-p 127.0.0.1:$PORT:6379 ${mounts}`) });
+  test.expect(await project.attempt("test 'redis-cli -p $CLUSTERCTL_PORT_CACHE flushall'")).toBe('OK\nexit 0');
+  await project.expectUnharmed();
+});
+
+it.concurrent('a container that was started by hand is taken over after a warning, beside start', async (test) => {
+  const other = { image: '@IMAGE', command: 'sleep 1000', stop_grace_period: '0s' };
+  const files = { ...fixed, 'compose.yaml': compose({ cache, other }), Procfile: 'cache: docker compose up cache' };
+  const project = await develop(test, files, 'docker compose up -d other');
+  await project.shell(`echo 'other: docker compose up other' > Procfile.test; echo '{}' > test.yaml`);
+
+  const output = await project.attempt('test -f Procfile.test --config test.yaml echo ran');
+  test
+    .expect(output)
+    .toMatch(/^clusterctl: warning: other: the test takes over the container \S+other.*\nran\nexit 0$/);
+  test.expect((await project.states()).sort()).toEqual(['exited', 'running']);
+  test.expect(await project.shell('redis-cli -p @PORT get mine')).toBe('precious');
+});
