@@ -32,7 +32,7 @@ import { evidenceRows, narrationView } from './view-model/narration.ts';
 import { hasCluster } from './view-model/offers.ts';
 import { type ProcessScreen, screenRows } from './view-model/process-screen.ts';
 import { raftLogLines, raftLogsLegend, raftMembers } from './view-model/raft-logs.ts';
-import { placeOf, stepsOf } from './view-model/steps.ts';
+import { placeOf, stepsAround } from './view-model/steps.ts';
 import {
   laneOwners,
   type ShownSteps,
@@ -237,8 +237,8 @@ export class Frame {
   /** Returns a function that arranges the timeline for a size. The layout and the section ask for the same size. */
   #timelines({ observation, newest, writes, state }: Omit<FrameInput, 'title' | 'size'>): Place['timelineOf'] {
     const { frozen } = state;
-    const all = frozen === null ? [] : stepsOf(newest);
-    const steps = frozen === null ? null : { all, at: placeOf(frozen, all) };
+    const all = frozen === null ? [] : stepsAround(frozen, newest);
+    const steps = frozen === null ? null : { all, at: placeOf(frozen, all), newest };
     const window = frozen === null ? state.window : { ...state.window, endMs: observation.atMs };
     const views = new Map<string, TimelineView>();
     return (body) => {

@@ -11,6 +11,8 @@ export interface KeyEvent {
   readonly key: string;
   /** The text that the key types into a text field. Empty for keys that type nothing. */
   readonly text: string;
+  /** What the terminal has sent, which a process gets unchanged. Absent for a click on the key bar. */
+  readonly sequence?: string;
 }
 
 export interface MouseEvent {

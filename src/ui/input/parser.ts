@@ -22,7 +22,7 @@ export class InputParser {
   #pending = '';
   /** The text of the current paste, or null if there is none. */
   #paste: string | null = null;
-  /** Whether a paste becomes an event for each piece that arrives. Set this while somebody types into a process. */
+  /** Whether a paste becomes an event for each piece that arrives, and an unknown key an event too. Set this while somebody types into a process. */
   passesPieces = false;
 
   /** True if the last input may be the beginning of something. The Escape key alone looks like that too. */
@@ -47,8 +47,9 @@ export class InputParser {
       rest = rest.slice(sequence.length);
       if (sequence === pasteStart) this.#paste = '';
       else {
-        const event = eventOf(sequence);
-        if (event !== null) events.push(event);
+        // A process may know a key that has no name here.
+        const event = eventOf(sequence) ?? (this.passesPieces && !isReport(sequence) ? key('unknown') : null);
+        if (event !== null) events.push(event.type === 'key' ? { ...event, sequence } : event);
       }
     }
     return events;
@@ -62,9 +63,9 @@ export class InputParser {
       this.#pending = pending;
       return [];
     }
-    if (pending === '\x1b]') return [key('alt-]')];
+    if (pending === '\x1b]') return [{ ...key('alt-]'), sequence: pending }];
     if (pending.startsWith(oldMouseStart)) return [];
-    return [key('escape'), ...(pending.length > 1 ? this.feed(pending.slice(1)) : [])];
+    return [{ ...key('escape'), sequence: '\x1b' }, ...(pending.length > 1 ? this.feed(pending.slice(1)) : [])];
   }
 
   /** Takes pasted text up to its end, and returns what is left after it. */
@@ -106,6 +107,11 @@ function sequenceAt(text: string): string | null {
   if (text.startsWith('\x1bO')) return text.length > 2 ? text.slice(0, 3) : null;
   if (text.startsWith('\x1b\x1b')) return '\x1b';
   return `\x1b${String.fromCodePoint(text.codePointAt(1) ?? 0)}`;
+}
+
+/** Whether the sequence responds to a mode or a request of the dashboard. */
+function isReport(sequence: string): boolean {
+  return [oldMouseStart, '\x1b[<', '\x1b[?', '\x1b]'].some((start) => sequence.startsWith(start));
 }
 
 function eventOf(sequence: string): ParsedEvent | null {

@@ -86,7 +86,10 @@ export function nameColumns(names: readonly string[], width: number): number {
 export function lineRows(facts: LineFacts, options: RowOptions): LineRows {
   const { bytes, length, stream, count = 1 } = facts;
   const level = stream === 'n' ? 'note' : (facts.level ?? 'none');
-  const text = bytes.toString('utf8');
+  const written = bytes.toString('utf8');
+  // An etcd gets a PORT like any process, but listens where its flags say.
+  const hasIdlePort = stream === 'n' && facts.isEtcd === true && !options.raw;
+  const text = hasIdlePort ? written.replace(/^(Starting .+) on port \d+$/, '$1') : written;
   const cut = length > bytes.length ? [{ text: ` … ${length} bytes`, style: 'dim' as const, sgr: '' }] : [];
   const spans = lineSpans(text, options.raw || stream === 'n').map((span) => ({
     ...span,

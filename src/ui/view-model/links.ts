@@ -72,6 +72,8 @@ function matrixLines(members: Observation['processes'], observation: Observation
     const cells = members.map((to): Line => {
       if (from === to) return [span(padTo('·', cellWidth), 'dim')];
       const link = observation.links.find((link) => link.from === from.name && link.to === to.name);
+      // The last reports of a paused member stay, and its peers take long to miss it.
+      if (from.state === 'paused' || to.state === 'paused') return fitCell([span('paused', 'fault')], cellWidth);
       if (link === undefined) return fitCell(unknown, cellWidth);
       const late = delayOf(link, observation);
       const felt = link.rttMs === null ? link : { ...link, rttMs: link.rttMs + late };
@@ -113,15 +115,19 @@ function cell(link: LinkFacts, faults: readonly FaultFacts[], isWide: boolean): 
     .map((fault) => `${faultSign(fault)}${fault.id}`);
   // Where there is no room for both, the faults of a link say more than whether it is up.
   if (!isWide && signs.length > 0) return [span(signs.join(''), 'fault')];
+  // A round trip needs both directions.
+  const lasting = faults.filter(({ isFlapping }) => isFlapping !== true);
+  const hasRoundTrip = isWide && link.rttMs !== null && !isCut(lasting, link.to, link.from);
   const state: Span =
     link.up === null
       ? span('?', 'dim')
       : link.up
-        ? span(isWide && link.rttMs !== null ? `● ${latencyText(link.rttMs)}` : '●', 'good')
+        ? span(hasRoundTrip ? `● ${latencyText(link.rttMs)}` : '●', 'good')
         : span(isWide ? '✗ down' : '✗', 'bad');
   // For a link that is cut, nothing else matters.
   const cuts = faults.filter((fault) => isCut([fault], link.from, link.to)).map(({ id }) => id);
-  if (cuts.length > 0 && link.up !== true) return [span(`≠ cut by ${cuts.join(' ')}`, 'fault')];
+  if (cuts.length > 0 && (link.up !== true || isCut(lasting, link.from, link.to)))
+    return [span(`≠ cut by ${cuts.join(' ')}`, 'fault')];
   return signs.length === 0 ? [state] : [state, span(` ${signs.join(' ')}`, 'fault')];
 }
 

@@ -22,7 +22,7 @@ const senderRoles: Readonly<Record<string, Role>> = {
 /** Returns the observation with the states, roles, terms and votes that follow from its own events and messages. */
 export function agreedMoment(observation: Observation): Observation {
   const processes = observation.processes.map((sampled) => {
-    const process = withLife(withResume(sampled, observation.events), observation.events);
+    const process = withLife(withResume(withPause(sampled, observation), observation.events), observation.events);
     const { name, member, state } = process;
     if (member === null || state !== 'running') return process;
 
@@ -36,6 +36,16 @@ export function agreedMoment(observation: Observation): Observation {
     return last === undefined ? cluster : { ...cluster, leader: last.type === 'leader-changed' ? last.to : null };
   });
   return { ...observation, processes, ...(clusters && { clusters }) };
+}
+
+/** A pause begins with its fault, which may be newer than the sample. */
+function withPause(process: ProcessFacts, { faults }: Observation): ProcessFacts {
+  const { name, state, member } = process;
+  const isPaused = faults.some(
+    ({ type, targets, injectedMs }) =>
+      type === 'pause' && targets.includes(name) && (member?.updatedMs ?? 0) <= injectedMs,
+  );
+  return state === 'running' && member !== null && isPaused ? { ...process, state: 'paused' } : process;
 }
 
 /** A pause ends with its fault. The heal is reported last, so a target that leads again shows the end too. */

@@ -4,7 +4,7 @@
  */
 
 import { groupBy } from '../../base/group-by.ts';
-import { campaignBehind, lastElected } from '../../supervisor/observe/campaigns.ts';
+import { campaignBehind } from '../../supervisor/observe/campaigns.ts';
 import { clockMsText, latencyText } from '../../supervisor/observe/format.ts';
 import type { MessageFacts, Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
@@ -21,7 +21,7 @@ export type Step =
   | { readonly type: 'event'; readonly atMs: number; readonly event: RunEvent };
 
 /** The clocks of two members, which are processes of one machine, show times that differ by less than this. */
-const skewMs = 10;
+export const skewMs = 10;
 
 /** Returns all steps, oldest first. */
 export function stepsOf({ messages, events }: Pick<Observation, 'messages' | 'events'>): readonly Step[] {
@@ -42,7 +42,9 @@ export function stepsOf({ messages, events }: Pick<Observation, 'messages' | 'ev
     return { type: 'message', atMs: message.atMs, message, arrivedMs: message.atMs };
   });
   const happened = events.map((event): Step => ({ type: 'event', atMs: event.atMs, event }));
-  return [...sent, ...heard, ...happened].sort((a, b) => a.atMs - b.atMs);
+  // A leader counts as lost from the moment of its fault, and that is recorded first.
+  const rank = (step: Step): number => (step.type === 'event' && step.event.type === 'fault-injected' ? 0 : 1);
+  return [...sent, ...heard, ...happened].sort((a, b) => a.atMs - b.atMs || rank(a) - rank(b));
 }
 
 function identityOf({ type, from, to, term, index, logTerm, reject }: MessageFacts): string {
@@ -63,28 +65,24 @@ export function winningSteps(observation: Observation, toMs: number): readonly S
   return stepsOf({ messages, events: [] }).filter(({ atMs }) => atMs <= (change?.atMs ?? 0) + skewMs);
 }
 
-/**
- * Returns the index of the first step of the last election: the loss of the old leader, or the winner's first request for votes if that
- * came first. Null if there was no election.
- */
-export function electionStart(steps: readonly Step[], observation: Observation): number | null {
-  const elected = lastElected(observation.events);
-  if (elected?.type !== 'leader-changed') return null;
-  const before = observation.events
-    .slice(0, observation.events.indexOf(elected))
-    .filter((event) => 'cluster' in event && event.cluster === elected.cluster);
-  const since = before.slice(before.findLastIndex(({ type }) => type === 'leader-changed') + 1);
-  const begins = (event: RunEvent) =>
-    event.type === 'leader-lost' || (event.type === 'election' && event.term === elected.term);
-  const starts = [elected, since.find(begins), campaignBehind(elected, observation)];
-  const startMs = Math.min(...starts.map((start) => start?.atMs ?? Infinity));
-  return steps.findIndex(({ atMs }) => atMs >= startMs);
+/** The steps of one election, as times in Unix milliseconds. Both ends are included. */
+export interface Replayed {
+  readonly fromMs: number;
+  readonly toMs: number;
 }
 
 /** A step that somebody has stopped at: its moment, and its index at that time. */
 export interface Stop {
   readonly atMs: number;
   readonly step: number;
+  /** Present while only the steps of one election are shown. `step` then counts among those. */
+  readonly only?: Replayed;
+}
+
+/** Returns the steps among which a stop counts. */
+export function stepsAround({ only }: Pick<Stop, 'only'>, observation: Observation): readonly Step[] {
+  const all = stepsOf(observation);
+  return only === undefined ? all : all.filter(({ atMs }) => atMs >= only.fromMs && atMs <= only.toMs);
 }
 
 /** Returns where that step is now. Steps that were reported late, and old ones that are not kept any more, have moved the others. */
@@ -96,12 +94,15 @@ export function placeOf({ atMs, step }: Stop, steps: readonly Step[]): number {
   );
 }
 
-/** Returns as many steps around one of them as there is room for. That one is marked. `eventLine` says what an event is. */
+/**
+ * Returns as many steps around one of them as there is room for. That one is marked. `eventLine` says what an event is.
+ * `observation` is the newest one, which knows the names of all members.
+ */
 export function stepLines(
   steps: readonly Step[],
   at: number,
   { width, height }: { readonly width: number; readonly height: number },
-  observation: Pick<Observation, 'processes'>,
+  observation: Observation,
   offsetMinutes: number,
   eventLine: (event: RunEvent, nameOf: NameOf) => Line,
 ): readonly Line[] {
@@ -111,11 +112,35 @@ export function stepLines(
     const isHere = first + index === at;
     const time = span(`${isHere ? '▸' : ' '}${clockMsText(step.atMs, offsetMinutes)} `, isHere ? 'accent' : 'dim');
     if (step.type === 'event') return [time, ...eventLine(step.event, nameOf)];
-    const receiver = observation.processes.find(({ name }) => name === nameOf(step.message.to));
-    const line = [time, ...messageLine(step, nameOf, receiver?.member?.source === 'admin')];
+    const line = [time, ...messageLine(step, nameOf, wouldBeReported(step.message, nameOf, observation))];
     const named = [...line, span(`  ${step.message.type}`, 'dim')];
     return lineWidth(named) <= width ? named : line;
   });
+}
+
+/** Members report only a sample of these, and the two ends may choose different ones. */
+const sampledTypes: readonly string[] = ['MsgApp', 'MsgAppResp', 'MsgHeartbeat', 'MsgHeartbeatResp'];
+/** A member reports nothing for up to this long after its start, and may exit with a report unsent. */
+const unobservedMs = { afterStart: 3_000, beforeExit: 500 };
+/** A message that is younger than this may be on its way. */
+const inFlightMs = 1_000;
+
+/** Whether the receiver would have reported this message by now, if it had arrived. */
+function wouldBeReported({ type, to, atMs }: MessageFacts, nameOf: NameOf, observation: Observation): boolean {
+  const receiver = observation.processes.find(({ name }) => name === nameOf(to));
+  if (receiver?.member?.source !== 'admin' || sampledTypes.includes(type)) return false;
+  const isUnobserved = (event: RunEvent): boolean => {
+    const sinceMs = atMs - event.atMs;
+    if (event.type === 'member-started')
+      return event.name === receiver.name && Math.abs(sinceMs) < unobservedMs.afterStart;
+    return (
+      event.type === 'member-exited' &&
+      event.name === receiver.name &&
+      sinceMs < 0 &&
+      sinceMs > -unobservedMs.beforeExit
+    );
+  };
+  return observation.atMs - atMs > inFlightMs && !observation.events.some(isUnobserved);
 }
 
 function messageLine(

@@ -51,6 +51,8 @@ export function windowOf({ zoom, endMs }: TimelineWindow, { startedMs, atMs }: O
 export interface ShownSteps {
   readonly all: readonly Step[];
   readonly at: number;
+  /** What is known now. The default is the observation of the step. */
+  readonly newest?: Observation;
 }
 
 /**
@@ -104,7 +106,7 @@ export function timelineView(
   const captions =
     steps === null
       ? storyLines(listed, shown.toMs, { width, height: room }, offsetMinutes, replayKey)
-      : stepLines(steps.all, steps.at, { width, height: room }, observation, offsetMinutes, eventSpans);
+      : stepLines(steps.all, steps.at, { width, height: room }, steps.newest ?? observation, offsetMinutes, eventSpans);
   return {
     range,
     lines: [...drawn, ...marks, ...scale, ...captions].slice(0, height).map((line) => clipLine(line, width)),

@@ -20,11 +20,12 @@ import {
   pointAtDialog,
   stepDialog,
 } from './dialog-state.ts';
+import { lastElection } from './last-election.ts';
 import { type Layout, type SectionName, sectionAt, type ViewName, viewNames } from './layout.ts';
 import { rowNames } from './members.ts';
 import { isOffered } from './offers.ts';
 import { relayIntent } from './relay-actions.ts';
-import { electionStart, placeOf, type Stop, stepsOf } from './steps.ts';
+import { placeOf, type Replayed, type Stop, stepsAround, stepsOf } from './steps.ts';
 import { defaultZoom, type TimelineWindow, windowOf, zoomLevels } from './timeline.ts';
 
 /** What the status line says. */
@@ -408,22 +409,32 @@ function scroll(state: UiState, observation: Observation, share: number): UiStat
   return { ...state, window: { ...state.window, endMs: endMs >= observation.atMs ? null : endMs } };
 }
 
-/** Shows the start of the last election, or the last thing that happened if there was none. */
+/** Shows the first step of the last election, or the last thing that happened if there was none. */
 export function freeze(state: UiState, { newest }: Pick<Context, 'newest'>): UiState {
-  const steps = stepsOf(newest);
-  return at(withView(state, 'leadership'), steps, electionStart(steps, newest) ?? steps.length - 1);
+  const only = lastElection(newest);
+  const shown = withView(state, 'leadership');
+  if (only === null) return at(shown, stepsOf(newest), Number.POSITIVE_INFINITY);
+  return at(shown, stepsAround({ only }, newest), 0, only);
 }
 
-function stepBy(state: UiState, { newest }: Pick<Context, 'newest'>, by: number): UiState {
-  if (state.frozen === null) return state;
-  const steps = stepsOf(newest);
-  return at(state, steps, placeOf(state.frozen, steps) + by);
+/** A step back from the first step of an election shows all steps. In a recording, so does a step on from its last. */
+function stepBy(state: UiState, { newest, isOver }: Pick<Context, 'newest' | 'isOver'>, by: number): UiState {
+  const { frozen } = state;
+  if (frozen === null) return state;
+  const { only } = frozen;
+  const steps = stepsAround(frozen, newest);
+  const wanted = placeOf(frozen, steps) + by;
+  if (only === undefined || (wanted >= 0 && (wanted < steps.length || !isOver))) return at(state, steps, wanted, only);
+  const all = stepsOf(newest);
+  return at(state, all, all.filter(({ atMs }) => atMs < only.fromMs).length + wanted);
 }
 
-function at(state: UiState, steps: readonly { readonly atMs: number }[], wanted: number): UiState {
+function at(state: UiState, steps: readonly { readonly atMs: number }[], wanted: number, only?: Replayed): UiState {
   const step = Math.max(0, Math.min(wanted, steps.length - 1));
   const atMs = steps[step]?.atMs;
-  return atMs === undefined ? withNotice(state, 'Nothing has happened yet.') : { ...state, frozen: { atMs, step } };
+  return atMs === undefined
+    ? withNotice(state, 'Nothing has happened yet.')
+    : { ...state, frozen: { atMs, step, ...(only && { only }) } };
 }
 
 function zoomBy(state: UiState, by: number): UiState {

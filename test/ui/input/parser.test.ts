@@ -46,10 +46,10 @@ describe('keys', () => {
     const parser = new InputParser();
     expect(parser.feed('\x1b')).toEqual([]);
     expect(parser.undecided).toBe(true);
-    expect(parser.feed('[A')).toEqual([{ type: 'key', key: 'up', text: '' }]);
+    expect(parser.feed('[A')).toEqual([{ type: 'key', key: 'up', text: '', sequence: '\x1b[A' }]);
     expect(parser.undecided).toBe(false);
     parser.feed('\x1b');
-    expect(parser.flush()).toEqual([{ type: 'key', key: 'escape', text: '' }]);
+    expect(parser.flush()).toEqual([{ type: 'key', key: 'escape', text: '', sequence: '\x1b' }]);
   });
 
   it('reports that nobody asked for are dropped', () => {
@@ -90,7 +90,7 @@ describe('paste', () => {
     const parser = new InputParser();
     expect(parser.feed('\x1b[200~q\x1b[Ak\r\n\x1b[201~x')).toEqual([
       { type: 'paste', text: 'q\x1b[Ak\r\n' },
-      { type: 'key', key: 'x', text: 'x' },
+      { type: 'key', key: 'x', text: 'x', sequence: 'x' },
     ]);
   });
 

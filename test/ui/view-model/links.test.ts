@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { FaultFacts } from '../../../src/supervisor/observe/model.ts';
+import type { FaultFacts, FaultLink, Observation } from '../../../src/supervisor/observe/model.ts';
 import { linksView } from '../../../src/ui/view-model/links.ts';
 import { calm, links } from '../observations.ts';
 
@@ -48,3 +48,33 @@ it('shows who calls whom through the relay, also without members, and says how m
     expect.stringMatching(/^≠f1 cut/),
   ]);
 });
+
+it.each<[string, Partial<FaultFacts>, Partial<FaultLink>, string, string]>([
+  ['a cut', {}, {}, 'etcd1 · ≠ cut by f1 ● 0.6ms', 'etcd2 ● · ● 1.6ms'],
+  ['a cut of votes', {}, { messages: ['MsgVote'] }, 'etcd1 · ● 0.5ms ≠f1 ● 0.6ms', 'etcd2 ● 1.4ms · ● 1.6ms'],
+  ['a flapping cut', { isFlapping: true }, {}, 'etcd1 · ● 0.5ms ≠f1 ● 0.6ms', 'etcd2 ● 1.4ms · ● 1.6ms'],
+])('shows a round trip across %s only if messages still pass', (_, ofFault, ofLink, ...expected) => {
+  const cut: FaultFacts = {
+    ...{ id: 'f1', type: 'partition', delayMs: null, command: '', text: 'cut', targets: [] },
+    ...{ injectedMs: calm.atMs, effectiveMs: null, healsMs: null, ...ofFault },
+    links: [{ from: 'etcd1', to: 'etcd2', cut: true, loss: 0, delayMs: 0, ...ofLink }],
+  };
+  const touched = links((from, to) => (from === 'etcd1' && to === 'etcd2' ? { faults: ['f1'] } : {}));
+  expect(rowsOf({ ...calm, links: touched, faults: [cut] }).slice(1, 3)).toEqual(expected);
+});
+
+it('shows no healthy link to or from a paused member', () => {
+  const processes = calm.processes.map((one) => (one.name === 'etcd1' ? { ...one, state: 'paused' as const } : one));
+  expect(rowsOf({ ...calm, processes }).slice(1, 3)).toEqual(['etcd1 · paused paused', 'etcd2 paused · ● 1.6ms']);
+});
+
+function rowsOf(observation: Observation): readonly string[] {
+  const { lines } = linksView(observation, { width: 80, height: 8 });
+  return lines.map((line) =>
+    line
+      .map(({ text }) => text)
+      .join('')
+      .replace(/ +/g, ' ')
+      .trim(),
+  );
+}

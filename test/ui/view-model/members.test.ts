@@ -205,8 +205,8 @@ describe('links', () => {
     const fault = leaderCutOff.faults[0];
     if (fault === undefined) throw new Error('the fault is missing');
     const faults = [
-      { ...fault, id: 'f5', type: 'delay', delayMs: 100 },
-      { ...fault, id: 'f6', type: 'loss' },
+      { ...fault, id: 'f5', type: 'delay', delayMs: 100, links: [] },
+      { ...fault, id: 'f6', type: 'loss', links: [] },
     ];
     const one = links((from, to) => (from === 'etcd1' && to === 'etcd2' ? { faults: ['f5', 'f6'] } : {}));
     const lines = linksView({ ...calm, links: one, faults }, size).lines.map(text);

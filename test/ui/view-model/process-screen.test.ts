@@ -17,7 +17,7 @@ it('draws the cursor while the user types', () => {
 });
 
 it('encodes input in the modes of the process', () => {
-  expect(typedText({ type: 'key', key: 'up', text: '' }, modes)).toBe('\x1bOA');
+  expect(typedText({ type: 'key', key: 'up', text: '', sequence: '\x1b[A' }, modes)).toBe('\x1bOA');
   expect(typedText({ type: 'paste', text: 'a\nb' }, modes)).toBe('\x1b[200~a\rb\x1b[201~');
 });
 

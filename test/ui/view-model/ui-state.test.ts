@@ -42,7 +42,7 @@ function press(observation: Observation, ...keys: readonly string[]): { state: U
   const effects: UiEffect[] = [];
   for (const key of keys) {
     const text = [...key].length === 1 ? key : key === 'space' ? ' ' : '';
-    const event: InputEvent = { type: 'key', key, text };
+    const event: InputEvent = { type: 'key', key, text, sequence: { enter: '\r', 'ctrl-c': '\x03' }[key] ?? text };
     const step = update(state, event, aroundOf(state, observation));
     state = settle(step.state, observation, aroundOf(step.state, observation).layout);
     effects.push(...step.effects);
@@ -233,11 +233,13 @@ describe('typing into a process', () => {
 describe('the frozen view', () => {
   const shown = (...keys: readonly string[]) => press(leaderCutOff, ...keys).state.frozen;
 
-  it('begins at the start of the last election, and goes through its messages one by one', () => {
-    const { step = 0, atMs } = shown('space') ?? {};
-    expect(atMs).toBe(leaderCutOff.events.findLast(({ type }) => type === 'leader-lost')?.atMs);
-    expect(shown('space', 'right')?.step).toBe(step + 1);
-    expect(shown('space', 'left', 'right')).toEqual(shown('space'));
+  it('begins with the fault of the last election, and goes through its steps and the earlier ones', () => {
+    const atMs = leaderCutOff.events.findLast(({ type }) => type === 'fault-injected')?.atMs ?? 0;
+    expect(shown('space')).toMatchObject({ step: 0, atMs });
+    expect(shown('space', 'right')?.step).toBe(1);
+    expect(shown('space', ...Array(50).fill('right'))?.only).toEqual(shown('space')?.only);
+    expect(shown('space', 'left')?.atMs).toBeLessThan(atMs);
+    expect(shown('space', 'left', 'right')).toEqual({ atMs, step: (shown('space', 'left')?.step ?? 0) + 1 });
     expect(shown('space', 'home')?.step).toBe(0);
     expect(shown('space', 'home', 'left')?.step).toBe(0);
   });
