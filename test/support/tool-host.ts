@@ -71,6 +71,10 @@ class TestHost implements Host {
     return line;
   }
 
+  readOwnLine(): Promise<string> {
+    return this.readLine();
+  }
+
   readHidden(): Promise<string> {
     return this.readLine();
   }

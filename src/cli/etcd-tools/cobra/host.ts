@@ -17,7 +17,9 @@ export interface Host {
   complain(text: string): void;
   /** Resolves to the next line of standard input, with its line feed. The last one may have none, and after it comes ''. */
   readLine(): Promise<string>;
-  /** Does the same, but hides what is typed on a terminal. */
+  /** Does the same, but leaves the following lines to the next program that shares the input. */
+  readOwnLine(): Promise<string>;
+  /** Like `readOwnLine`, but hides what is typed on a terminal. */
   readHidden(): Promise<string>;
   /** Resolves to the rest of standard input. */
   readRest(): Promise<string>;

@@ -1,8 +1,31 @@
 /** Reads standard input by lines, for programs that ask one question after the other. */
+import { read } from 'node:fs';
 import type { Readable } from 'node:stream';
+import { setTimeout } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { bytesOfText, textOfBytes } from '../../../base/byte-text.ts';
+import { errnoCode } from '../../../base/go/errno.ts';
 
 const lineFeed = 0x0a;
+/** How long to wait for a descriptor that another program has made non-blocking. */
+const retryMs = 5;
+
+/** Resolves to the next line as `InputLines.line` does, but takes no byte after it from the descriptor. */
+export async function lineByBytes(descriptor: number): Promise<string> {
+  const bytes: number[] = [];
+  const byte = Buffer.alloc(1);
+  while (bytes.at(-1) !== lineFeed) {
+    try {
+      if ((await promisify(read)(descriptor, byte, 0, 1, null)).bytesRead === 0) break;
+      bytes.push(byte.readUInt8());
+    } catch (error) {
+      // As for a stream, a closed or unreadable input has ended.
+      if (errnoCode(error) !== 'EAGAIN') break;
+      await setTimeout(retryMs);
+    }
+  }
+  return textOfBytes(Buffer.from(bytes));
+}
 
 export class InputLines {
   readonly #open: () => Readable;
@@ -13,6 +36,11 @@ export class InputLines {
   /** `open` is called when the input is needed, and after each `release`. */
   constructor(open: () => Readable) {
     this.#open = open;
+  }
+
+  /** Whether more may have been taken from the input than has been returned. */
+  get hasReadAhead(): boolean {
+    return this.#input !== null || this.#rest.length > 0;
   }
 
   /** Resolves to the next line with its line feed. The last one may have none, and after it comes ''. */

@@ -8,7 +8,7 @@ import { errnoCode, errnoText } from '../../../base/go/errno.ts';
 import { launch } from '../../../base/launch/handover.ts';
 import type { CommandEnd, Host } from './host.ts';
 import { inheritedDescriptors, type OpenFiles, openFiles } from './inherited-descriptors.ts';
-import { InputLines } from './input-lines.ts';
+import { InputLines, lineByBytes } from './input-lines.ts';
 import { type Program, runProgram } from './program.ts';
 
 const [input, output, errors] = [0, 1, 2];
@@ -81,8 +81,13 @@ class ProcessHost implements Host {
     return this.#lines.line();
   }
 
+  readOwnLine(): Promise<string> {
+    // A terminal delivers one line at a time.
+    return isatty(input) || this.#lines.hasReadAhead ? this.readLine() : lineByBytes(input);
+  }
+
   async readHidden(): Promise<string> {
-    return isatty(input) ? readWithoutEcho(this.#lines) : this.readLine();
+    return isatty(input) ? readWithoutEcho(this.#lines) : this.readOwnLine();
   }
 
   readRest(): Promise<string> {

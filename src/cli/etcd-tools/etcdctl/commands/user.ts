@@ -41,7 +41,7 @@ async function newUser(
 }
 
 async function newPassword(name: string, isInteractive: boolean, host: Host): Promise<string> {
-  if (!isInteractive) return /^\S*/.exec((await host.readLine()).trimStart())?.[0] ?? '';
+  if (!isInteractive) return /^\S*/.exec((await host.readOwnLine()).trimStart())?.[0] ?? '';
   const password = await askPassword(`Password of ${name}: `, host);
   if (password === '') throw badArguments('empty password');
   const again = await askPassword(`Type password of ${name} again for confirmation: `, host);
