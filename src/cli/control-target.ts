@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
-import { defaultOptions, defaultProcfile, procfileOf, sourceOf, stateDirOf } from '../run/options.ts';
+import { defaultOptions, defaultProcfile, procfileLocation, sourceOf, stateDirOf } from '../run/options.ts';
 import { repeatsTestFlags } from '../run/sharing/test-flags.ts';
 import { runVariable } from '../run/variables.ts';
 import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
@@ -58,7 +58,7 @@ export async function findSupervisorToShow(flags: TargetValues): Promise<Result<
   const found = await search(flags);
   if (found.type === 'found') return ok(found.target);
   const [only] = found.others;
-  const isClear = !isChosen(flags) && !existsSync(resolve(projectFolder(), procfileOf(runOptions(flags))));
+  const isClear = !isChosen(flags) && !existsSync(resolve(projectFolder(), procfileLocation(runOptions(flags))));
   if (only === undefined || found.others.length > 1 || !isClear) return err(found.problem);
   complain(`nothing runs here: showing ${only.status.source} (process ${only.status.pid})`);
   return ok(only);
@@ -264,7 +264,7 @@ export function sourcesHere(flags: RunName): Source[] {
   }
   const project = projectFolder();
   return [
-    sourceOf({ ...run, procfile: resolve(project, procfileOf(run)) }),
+    sourceOf({ ...run, procfile: resolve(project, procfileLocation(run)) }),
     { type: 'cluster', stateDir: stateDirOf({ ...run, procfile: resolve(project, defaultProcfile) }) },
   ];
 }

@@ -4,6 +4,8 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
+import { pipeHandover } from '../base/files/pipe-handover.ts';
+import { descriptorOf, peekProjectFile, withPipes } from '../base/files/piped-files.ts';
 import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
 import { warning } from '../base/notice.ts';
@@ -13,7 +15,10 @@ import { err } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { messageOf } from '../base/thrown.ts';
 import { madeCertificatesEnv } from '../run/certificates.ts';
-import { sourceOf } from '../run/options.ts';
+import { procfileLocation, procfileOf, type RunOptions, sourceOf } from '../run/options.ts';
+import { readPlan } from '../run/plan.ts';
+import { configFile } from '../run/read-config.ts';
+import { envFilesOf } from '../run/read-env.ts';
 import { blockedByUnset, describeWait, readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
@@ -61,15 +66,18 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
       `${sourceText(source)} is already running (process ${pid}): use clusterctl dashboard to join it, reload to apply changes, run start NAME to add a process, or stop to end it`,
     );
   }
+  await readDescriptors(runOptions(flags));
+  const handover = pipeHandover();
   const file = socketPath(folder.value, source).replace(/\.sock$/, '.said');
   const output = openSync(file, 'w', 0o600);
   const ofNode = [...process.execArgv, ...closedDebuggerFlags(nodeFlags())];
   const child = spawn(process.execPath, argumentsOfSelf(ofNode, process.argv.slice(2)), {
     cwd: from,
-    env: { ...process.env, [detachedVariable]: file },
+    env: { ...process.env, ...handover.env, [detachedVariable]: file },
     detached: true,
-    stdio: [flags.procfile === '-' ? 'inherit' : 'ignore', output, output, 'ipc'],
+    stdio: [handover.stdin, output, output, 'ipc'],
   });
+  handover.send(child);
   closeSync(output);
   let forwarded = 0;
   const forwardOutput = () => {
@@ -77,6 +85,8 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
     forwarded += text.length;
     process.stderr.write(text);
   };
+  // Before it has a run, the supervisor may say that it waits for a named pipe.
+  const forwarding = setInterval(forwardOutput, progressIntervalMs);
   const shown = new Set<string>();
   const outcome = await outcomeOf(child, ({ waits }) => {
     forwardOutput();
@@ -85,6 +95,7 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
       shown.add(wait);
     }
   });
+  clearInterval(forwarding);
   forwardOutput();
   if (typeof outcome === 'number') {
     removeIfThere(file);
@@ -103,9 +114,24 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   ]);
 }
 
+/** Reads the files that are descriptors of this process, which the supervisor will not have. It reports their errors. */
+async function readDescriptors(options: RunOptions): Promise<void> {
+  const named = [procfileOf(options), configFile(options), ...envFilesOf(options)];
+  const isInSettings = /\/dev\/(?:stdin|fd\/)/.test(peekProjectFile(configFile(options)));
+  if (!isInSettings && named.every((file) => descriptorOf(file) === null)) return;
+  const read = () => readPlan(options, { report: () => {}, checkKeys: () => [] });
+  await withPipes(read, { say: complain });
+}
+
 /** Returns the flags with which other commands mean the same run, as they were given. */
 function choiceOf({ basedir, procfile, 'state-dir': stateDir, members, 'rpc-port': port }: StartValues): string {
-  const choice = { '-d': basedir, '-f': procfile, '--state-dir': stateDir, '--members': members, '-p': port };
+  const choice = {
+    '-d': basedir,
+    '-f': procfile && procfileLocation({ procfile }),
+    '--state-dir': stateDir,
+    '--members': members,
+    '-p': port,
+  };
   return Object.entries(choice)
     .map(([flag, value]) => (value === null ? '' : ` ${flag} ${shellWord(String(value))}`))
     .join('');

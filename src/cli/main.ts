@@ -1,5 +1,6 @@
 /** The `clusterctl` command: reads the command line, then loads only what the command needs. */
 
+import { adoptPipedFilesOfParent } from '../base/files/piped-files.ts';
 import { ok } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { type CommandLine, flagWarnings, parseArguments } from './arguments.ts';
@@ -12,6 +13,7 @@ import { resolveSettings, withDeclaredProcfile, withOvermind, withSettingsFiles 
 import { commonFlags, fileFlags } from './shared-flags.ts';
 
 async function main(argv: readonly string[]): Promise<number> {
+  adoptPipedFilesOfParent();
   const [first = '-', ...rest] = argv;
   // The words that a shell wants completed are not flags of this call.
   const parsed = await parseArguments(commands, first === '__complete' ? [first, '--', ...rest] : argv);
@@ -61,7 +63,9 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   if (!settled.ok) return settled.error;
   const { given, settings } = settled.value;
   const fileDefaults =
-    'procfile' in command.flags ? await withDeclaredProcfile(settled.value) : settled.value.fileDefaults;
+    'procfile' in command.flags
+      ? await withDeclaredProcfile(settled.value, command.supervises === true ? 'read' : 'peek')
+      : settled.value.fileDefaults;
   const flags = valuesOf(command.flags, given, fileDefaults);
   if (process.env[detachedVariable] === undefined) for (const warning of flagWarnings(line, flags)) complain(warning);
   const code = await command.run({ words, flags, typed: line.typed, from, settings, commands });

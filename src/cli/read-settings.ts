@@ -1,6 +1,7 @@
 /** Adds the settings in `.goreman` and `.foreman` of this folder to the command line, which wins. */
 
-import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
+import { readProjectFile } from '../base/files/piped-files.ts';
+import { yamlBytesMax } from '../base/files/text-file.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
@@ -69,10 +70,16 @@ export async function withOvermind(typed: Given, settled: Settled): Promise<Resu
   return ok(resolveSettings(typed, [...settings, ...settled.settings]));
 }
 
-/** Adds the Procfile of `clusterctl.yaml`, unless a flag or a settings file names one. Call this in `--basedir`. */
-export async function withDeclaredProcfile({ given, fileDefaults }: Settled): Promise<FileDefaults> {
+/**
+ * Adds the Procfile of `clusterctl.yaml`, unless a flag or a settings file names one. Call this in `--basedir`.
+ * A command such as `stop` must not wait for the writer of a pipe, so it takes `peek`.
+ */
+export async function withDeclaredProcfile(
+  { given, fileDefaults }: Settled,
+  mode: 'read' | 'peek',
+): Promise<FileDefaults> {
   if (given.has('procfile') || fileDefaults.procfile !== undefined) return fileDefaults;
-  const { procfile } = await withDeclaredFiles(runOptions(valuesOf(fileFlags, given)));
+  const { procfile } = await withDeclaredFiles(runOptions(valuesOf(fileFlags, given)), mode);
   return procfile === null ? fileDefaults : { ...fileDefaults, procfile };
 }
 
@@ -98,7 +105,7 @@ function winner(setting: FileSetting, given: Given, all: readonly FileSetting[])
 
 function tryRead(file: string): Result<string | null, number> {
   try {
-    return ok(readTextFile(file, yamlBytesMax).text);
+    return ok(readProjectFile(file, yamlBytesMax).text);
   } catch (error) {
     const code = errnoCode(error);
     // foreman accepts only a file, so a folder of this name belongs to another program.

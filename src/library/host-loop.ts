@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
+import { forgetNamedPipes } from '../base/files/piped-files.ts';
 import type { StartInProcess } from '../base/in-process.ts';
 import { atPlace, isWarning, type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
@@ -95,6 +96,7 @@ async function host(request: ClusterRequest, inProcess: StartInProcess | null): 
     if (isWarning(notice)) warnings.push(plainText(atPlace(notice.place, notice.text)));
     report(notice);
   };
+  forgetNamedPipes();
   const wanted = { ...request.cluster, ...(inProcess !== null && { inProcess }) };
   const ran = await withHeadlessRun(wanted, onNotice, async (run, { folders, stateDir }): Promise<HostEnd> => {
     const stop = (signal: NodeJS.Signals) => run.stop(signal === 'SIGINT' ? signal : 'SIGTERM');

@@ -1,6 +1,7 @@
 /** Replaces `--base-port auto` by the ports of the checkout, for a run that is about to start. */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { peekProjectFile } from '../base/files/piped-files.ts';
 import { isWarning, type Warning, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { portsOf } from '../supervisor/config/ports.ts';
@@ -10,8 +11,7 @@ import { reserveBasePort } from '../supervisor/ports/checkout-ports.ts';
 import type { PortMention } from '../supervisor/ports/port-mentions.ts';
 import { serverPort } from '../supervisor/ports/server-port.ts';
 import { assignedPorts } from '../supervisor/ready/checked-addresses.ts';
-import { readIfThere } from '../supervisor/small-files.ts';
-import { procfileOf, stateDirOf } from './options.ts';
+import { procfileLocation, stateDirOf } from './options.ts';
 import { planRun, type RunPlan } from './plan.ts';
 import { planAll, withAll, withBasePort } from './planned-specs.ts';
 import { configFile, type Reader } from './read-config.ts';
@@ -29,7 +29,7 @@ export async function withAutoPorts(plan: RunPlan, reader: Reader): Promise<Resu
     .flatMap((spec) => assignedPorts(portsOf(config, spec)).filter((port) => !fixedOf(spec).includes(port)))
     .map((port) => port - autoBasePortMin);
   if (offsets.length === 0) return ok(plan);
-  const file = procfileOf(options);
+  const file = procfileLocation(options);
   const request = {
     procfile: join(realpathSync(dirname(file)), basename(file)),
     offsets,
@@ -69,7 +69,7 @@ async function* movedPortNotices(original: RunPlan, moved: RunPlan): AsyncGenera
         `${place} still names port ${before}: write $${variable} there, or $PORT in the settings of ${name}`,
       );
     mentions ??= (await import('../supervisor/ports/port-mentions.ts')).portMentions(
-      resolve(dirname(procfileOf(moved.options))),
+      resolve(dirname(procfileLocation(moved.options))),
     );
     const reported = new Set([resolve(configFile(moved.options))]);
     for (const { port: named, file, line, variable: assigned = '' } of mentions) {
@@ -100,7 +100,7 @@ function placesNaming(port: number, { planned, environment, options }: RunPlan):
   const mention = new RegExp(`(?::|\\bport: *)${port}\\b`);
   const texts = {
     ...Object.fromEntries(planned.specs.map(({ entry, command }) => [`the command of ${entry}`, command])),
-    [configFile(options)]: readIfThere(configFile(options)).replace(/#.*/g, ''),
+    [configFile(options)]: peekProjectFile(configFile(options)).replace(/#.*/g, ''),
     ...environment,
   };
   return Object.entries(texts).flatMap(([place, text = '']) => (mention.test(text) ? place : []));

@@ -1,5 +1,6 @@
 /** Describes where the variables of a run come from, so that `clusterctl exec` can give a command the same ones. */
 import { resolve } from 'node:path';
+import { pipedFiles } from '../base/files/piped-files.ts';
 import type { RunEnvironment } from '../supervisor/control/protocol.ts';
 import { defaultOptions, type RunOptions, stateDirOf } from './options.ts';
 
@@ -10,14 +11,16 @@ const sessionVariable =
 /** Call this in the supervisor's process. */
 export function runEnvironment(options: RunOptions): RunEnvironment {
   const { procfile, config, envFiles, envRules } = options;
+  const pipes = pipedFiles();
   return {
     cwd: process.cwd(),
     variables: Object.fromEntries(Object.entries(process.env).filter(([name]) => !sessionVariable.test(name))),
-    procfile: procfile === null || procfile === '-' ? null : resolve(procfile),
+    procfile: procfile === null ? null : resolve(procfile === '-' ? '/dev/stdin' : procfile),
     config: typeof config === 'string' ? resolve(config) : config,
     envFiles: envFiles?.map((file) => resolve(file)) ?? null,
     envRules,
     stateDir: stateDirOf(options),
+    ...(Object.keys(pipes).length > 0 && { pipes }),
   };
 }
 

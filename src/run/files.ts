@@ -1,4 +1,5 @@
 /** Rereads the files of a run on a reload, and when processes are started, restarted or scaled. */
+import { hasNamedPipes, peekProjectFile } from '../base/files/piped-files.ts';
 import { type Notice, noticeText, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -6,14 +7,18 @@ import type { RunFiles } from '../supervisor/commands.ts';
 import type { Config, Groups } from '../supervisor/config/settings.ts';
 import { planProcesses, type Scaled, type Spec } from '../supervisor/plan.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { isSameProgram, planReload, type ReloadPlan } from '../supervisor/reload-plan.ts';
 import { procfileOf, type RunOptions } from './options.ts';
 import { planRun, type RunPlan } from './plan.ts';
 import { alsoRunning, neededBy, withAll } from './planned-specs.ts';
 import { type Prepared, prepare, type RunResources, warningsOf } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
-import { readProcfile } from './read-procfile.ts';
+import { usable } from './read-procfile.ts';
 import { type Report, reportAll } from './report.ts';
+
+/** How long a restart or a reload waits for the writers of named pipes. */
+const pipeTimeoutMs = 5_000;
 
 export class SourceFiles implements RunFiles {
   #options: RunOptions;
@@ -32,7 +37,7 @@ export class SourceFiles implements RunFiles {
     this.#initialBasePort = config.basePort;
     this.#specs = specs;
     this.#resources = resources;
-    this.#reader = reader;
+    this.#reader = { ...reader, pipes: { timeoutMs: pipeTimeoutMs } };
   }
 
   /** The processes from the last read of the files. */
@@ -45,7 +50,12 @@ export class SourceFiles implements RunFiles {
   }
 
   async read(): Promise<Result<readonly ProcessSpec[], string>> {
-    const read = await this.#readFor(withoutMissing(this.#options, this.#config), this.#reader.report);
+    const unrenewed = await this.#renewPipes();
+    reportAll(unrenewed, this.#reader.report);
+    const read =
+      unrenewed.length > 0
+        ? err(unrenewed.join('\n'))
+        : await this.#readFor(withoutMissing(this.#options, this.#config), this.#reader.report);
     if (!read.ok) {
       this.#reader.report('reload: nothing has changed, for the reasons above');
       return read;
@@ -124,9 +134,13 @@ export class SourceFiles implements RunFiles {
     return ok(all.map(({ process }) => process));
   }
 
-  async current(specs: readonly ProcessSpec[]): Promise<Result<readonly ProcessSpec[], string>> {
+  async current(
+    specs: readonly ProcessSpec[],
+    warn: (text: string) => void = () => {},
+  ): Promise<Result<readonly ProcessSpec[], string>> {
     // The files of a test or a scenario count as they were at its start.
     if (this.#options.isIsolated) return ok([]);
+    for (const problem of await this.#renewPipes()) warn(`keeping the old text of ${problem}`);
     const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);
     if (!read.ok) return read;
     const { restart } = planReload(
@@ -155,6 +169,16 @@ export class SourceFiles implements RunFiles {
 
   applied(plan: ReloadPlan): void {
     this.#reader.report(`reloaded: ${describeReload(plan)}`);
+  }
+
+  /** Reads the named pipes again, so that a rotated secret arrives. Resolves to the problems of those whose old text stays. */
+  async #renewPipes(): Promise<readonly string[]> {
+    const problems: string[] = [];
+    const pipes = { timeoutMs: pipeTimeoutMs, onUnrenewed: (problem: string) => void problems.push(problem) };
+    const reader = { ...this.#reader, report: silently, pipes };
+    // `#readFor` reports what else is wrong with the files.
+    if (hasNamedPipes()) await planRun(withAll(this.#options), reader).catch(() => {});
+    return problems;
   }
 
   /** The error has all messages that were shown meanwhile. */
@@ -187,7 +211,8 @@ export class SourceFiles implements RunFiles {
 function withoutMissing(options: RunOptions, { processes: settings }: Config): RunOptions {
   const { names, formation, members, isIsolated } = options;
   if (members !== null || (names.length === 0 && formation === null)) return options;
-  const procfile = readProcfile(procfileOf(options), silently);
+  const file = procfileOf(options);
+  const procfile = usable(parseProcfile(file, peekProjectFile(file)), silently);
   if (!procfile.ok) return options;
   const { entries } = procfile.value;
   const counts = new Map(

@@ -1,6 +1,7 @@
 /** The options of a run. Null means unset: files or defaults apply. Paths are relative to the working directory. */
 
 import { dirname, resolve } from 'node:path';
+import { descriptorOf } from '../base/files/piped-files.ts';
 import type { StartInProcess } from '../base/in-process.ts';
 import type { Recovery } from '../etcd/recovery.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
@@ -199,11 +200,15 @@ export function procfileOf({ procfile }: Pick<RunOptions, 'procfile'>): string {
   return procfile ?? defaultProcfile;
 }
 
+/** Returns the path that identifies the Procfile. A descriptor such as `/dev/fd/63` is `-`, in the working folder. */
+export function procfileLocation(options: Pick<RunOptions, 'procfile'>): string {
+  return descriptorOf(procfileOf(options)) === null ? procfileOf(options) : '-';
+}
+
 /** Returns the folder of the generated clusters. */
 export function stateDirOf(options: Pick<RunOptions, 'stateDir' | 'members' | 'procfile'>): string {
   if (options.stateDir !== null && options.stateDir !== '') return resolve(options.stateDir);
-  const procfile = procfileOf(options);
-  return resolve(options.members !== null || procfile === '-' ? '.' : dirname(procfile), '.clusterctl');
+  return resolve(options.members !== null ? '.' : dirname(procfileLocation(options)), '.clusterctl');
 }
 
 /** Returns the identifier by which other commands find the run. */
@@ -216,5 +221,5 @@ export function sourceOf(
   const isCluster = isIsolated || members !== null || ((stateDir ?? remote) !== null && procfile === null);
   return isCluster
     ? { type: 'cluster', stateDir: stateDirOf(options) }
-    : { type: 'procfile', file: resolve(procfileOf(options)) };
+    : { type: 'procfile', file: resolve(procfileLocation(options)) };
 }

@@ -1,6 +1,8 @@
 /** Reads the files of a run. They say what to run, and with which settings. */
 
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { withPipes } from '../base/files/piped-files.ts';
+import type { Notice } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { recoveryIn } from '../etcd/recovery.ts';
 import { portProblems, portsOf } from '../supervisor/config/ports.ts';
@@ -14,7 +16,15 @@ import { withDeclaredFiles } from './declared-files.ts';
 import { recoveryEnvOf, recoveryProblem, releaseEnvOf } from './etcd-choice.ts';
 import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
-import { alsoRunning, neededBy, type Planned, planAll, withAll, withBasePort } from './planned-specs.ts';
+import {
+  alsoRunning,
+  neededBy,
+  type Planned,
+  planAll,
+  unusedPortWarnings,
+  withAll,
+  withBasePort,
+} from './planned-specs.ts';
 import { processSettings } from './process-settings.ts';
 import { configFile, type Reader, readConfig, withSharedTemplates } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
@@ -38,6 +48,21 @@ export interface RunPlan {
 
 /** Returns what a run with these options consists of. Starts and changes nothing. */
 export async function planRun(options: RunOptions, reader: Reader, scaled?: Scaled): Promise<Result<RunPlan, Refusal>> {
+  const attempt = async () => {
+    const notices: Notice[] = [];
+    return { notices, plan: await readPlan(options, { ...reader, report: (notice) => notices.push(notice) }, scaled) };
+  };
+  const { plan, notices } = await withPipes(attempt, { ...reader.pipes, say: reader.report });
+  for (const notice of notices) reader.report(notice);
+  return plan;
+}
+
+/** One attempt of `planRun`. Call this within `withPipes`. */
+export async function readPlan(
+  options: RunOptions,
+  reader: Reader,
+  scaled?: Scaled,
+): Promise<Result<RunPlan, Refusal>> {
   const variables = readEnvFiles(await withDeclaredFiles(options), reader.report);
   if (!variables.ok) return variables;
   const release = releaseEnvOf(options);
@@ -88,6 +113,7 @@ export async function planWithConfig(
   };
   const options = wanted.withDependencies === true ? addDependencies(named, config, scaled) : named;
   const added = effective(shared);
+  reportAll(unusedPortWarnings(wanted, shared), reader.report);
   const planned = planAll(options, added, reader.report, config, scaled);
   if (!planned.ok) return planned;
   const { entries, specs, all, application } = planned.value;

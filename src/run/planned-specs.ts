@@ -2,10 +2,11 @@
 
 import { randomInt } from 'node:crypto';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import { warning } from '../base/notice.ts';
+import { type Warning, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { type Config, dependenciesOf, emptyConfig } from '../supervisor/config/settings.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
+import type { Variable } from '../supervisor/env-file/merge.ts';
 import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervisor/etcd/cluster-state.ts';
 import { commandOption, runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
@@ -246,8 +247,22 @@ export function basePortIn(
   own: EnvironmentVariables = process.env,
 ): number | null {
   if (options.envRules === 'goreman' || options.basePort !== null) return null;
-  const text = added['PORT'] ?? own['PORT'] ?? '';
-  return /^\d{1,5}$/.test(text) ? Number(text) : null;
+  // foreman keeps a comment in the value, and then takes the number at its beginning.
+  const [, port] = /^\s*(\d{1,5})\s*(?:#.*)?$/.exec(added['PORT'] ?? own['PORT'] ?? '') ?? [];
+  return port === undefined ? null : Number(port);
+}
+
+/** Returns a warning if the PORT of an env file would be the base port, but is not a number. */
+export function unusedPortWarnings(options: RunOptions, variables: readonly Variable[]): readonly Warning[] {
+  const port = variables.findLast(({ key, shadowedBy }) => key === 'PORT' && shadowedBy === null);
+  const counts = options.setPorts && basePortIn(options, { PORT: '1' }) !== null;
+  if (!counts || !port?.value || basePortIn(options, { PORT: port.value }) !== null) return [];
+  return [
+    warning(
+      'PORT is not a number, so it does not set the base port: write it as in PORT=3000',
+      `${port.file}:${port.line}`,
+    ),
+  ];
 }
 
 /** Returns what the options say about the ports of new clusters and members. A test stays away from those of development. */

@@ -1,6 +1,6 @@
 /** Finds the client endpoint of an etcd in the settings, or in its command line, environment or config file. */
 
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { ok, type Result } from '../base/result.ts';
@@ -15,7 +15,7 @@ import {
   runsEtcdMember,
 } from '../supervisor/etcd/endpoint.ts';
 import type { RunOptions } from './options.ts';
-import { configFile } from './read-config.ts';
+import { configFolder } from './read-config.ts';
 
 export interface EndpointSource {
   readonly command: string;
@@ -38,7 +38,7 @@ export async function endpointOf(
   if (!named.ok) return named;
   if (!runsEtcdMember(command) && named.value === null) return ok(null);
   const option = await etcdOptionOf({ command, env, cwd });
-  const folders = { cwd, userFolder: process.cwd(), settingsFolder: resolve(dirname(configFile(options))) };
+  const folders = { cwd, userFolder: process.cwd(), settingsFolder: resolve(configFolder(options)) };
   return ok(etcdEndpoint({ option, env, settings: { ...settings, endpoint: named.value }, ...folders }));
 }
 

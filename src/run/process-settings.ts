@@ -1,6 +1,6 @@
 /** Combines the options of a run and `clusterctl.yaml` into the settings of one process. */
 
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { expand } from '../base/expand.ts';
 import { declaredPorts, type Instance, type Ports, portsOf } from '../supervisor/config/ports.ts';
@@ -20,7 +20,7 @@ import type { Signal } from '../supervisor/process/machine.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { escapeGlob } from '../supervisor/watch/settings.ts';
 import { defaultGraceMs, type RunOptions, stateDirOf } from './options.ts';
-import { configFile } from './read-config.ts';
+import { configFolder } from './read-config.ts';
 
 export interface ProcessSettings extends Ports {
   /** The settings for this process alone. */
@@ -44,7 +44,7 @@ export function processSettings(spec: Instance, config: Config, options: RunOpti
   return {
     own,
     all: { ...all, env: { ...all.env, ...declaredPorts(config, spec) } },
-    cwd: all.cwd === null ? process.cwd() : resolve(dirname(configFile(options)), all.cwd),
+    cwd: all.cwd === null ? process.cwd() : resolve(configFolder(options), all.cwd),
     ...portsOf(config, spec),
     graceMs: graceMs ?? defaultGraceMs,
     isGraceChosen: graceMs !== null,
@@ -80,7 +80,7 @@ export function lifecycleSettings(
   options: RunOptions,
 ): CopiedSettings & Pick<ProcessSpec, 'watch' | 'isManual'> {
   const { watch, autostart } = all;
-  const folder = resolve(dirname(configFile(options)));
+  const folder = resolve(configFolder(options));
   const copied = settingRows
     .filter(([name, { reload }]) => reload !== 'derived' && all[name] !== null)
     .map(
@@ -91,6 +91,8 @@ export function lifecycleSettings(
   const ofRun = escapeGlob(stateDirOf(options));
   return {
     ...Object.fromEntries(copied),
+    // A test leaves nothing running.
+    ...(options.isIsolated && all.keepDetached !== null && { keepDetached: false }),
     // A restart in the middle of a test or a scenario would change its result.
     ...(watch && !options.isIsolated && { watch: { ...watch, folder, ignore: [...watch.ignore, '*.pid', ofRun] } }),
     ...(autostart === false && !isNamed && { isManual: true }),
@@ -105,5 +107,5 @@ export function settingPath(text: string, spec: Spec, port: number | null, optio
     CLUSTERCTL_STATE_DIR: stateDirOf(options),
   };
   const expanded = expand(text, (name) => variables[name]);
-  return resolve(dirname(configFile(options)), expanded);
+  return resolve(configFolder(options), expanded);
 }

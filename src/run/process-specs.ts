@@ -144,7 +144,9 @@ export async function prepare(
       ([name, template]) => env[name] === textOf(template),
     );
     const templates = Object.fromEntries(own);
-    const unset = unsetVariables(spec.command, templates, env);
+    // Members lack the addresses of the run on purpose, and the shared files are not written for them.
+    const ofEntry = rest.endpoint === null ? templates : processSettings(spec, plan.config, options).own.env;
+    const unset = unsetVariables(spec.command, Object.fromEntries(own.filter(([name]) => name in ofEntry)), env);
     const filled = { ...rest, env: { ...env, ...filledIn(templates, env) } };
     return { spec, process: await withRelayedServices(filled, plan.services, resources.relay), unset };
   };

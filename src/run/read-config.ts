@@ -2,11 +2,11 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
-import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
+import { descriptorOf, type PipeWait, peekProjectFile, readProjectFile } from '../base/files/piped-files.ts';
+import { yamlBytesMax } from '../base/files/text-file.ts';
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
-import { tryOr } from '../base/try-or.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
 import type { Settings } from '../supervisor/config/setting-table.ts';
 import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
@@ -14,7 +14,7 @@ import { effectiveTemplates, type Variable } from '../supervisor/env-file/merge.
 import { isOurs, mergeTemplates } from '../supervisor/env-file/template.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { checkTrust } from './file-trust.ts';
-import { procfileOf, type RunOptions } from './options.ts';
+import { procfileLocation, type RunOptions } from './options.ts';
 import { readEnvFiles } from './read-env.ts';
 import { procfilesIn } from './read-procfile.ts';
 import { type Refusal, type Report, reportProblems } from './report.ts';
@@ -29,16 +29,23 @@ const otherSpelling = 'clusterctl.yml';
 /** Returns the path of the file that these options mean, whether it exists or not. */
 export function configFile(options: ConfigChoice): string {
   if (typeof options.config === 'string') return options.config;
-  const procfile = procfileOf(options);
-  const folder = options.members !== null || procfile === '-' ? '.' : dirname(procfile);
+  const folder = options.members !== null ? '.' : dirname(procfileLocation(options));
   const [usual, other] = [join(folder, defaultFile), join(folder, otherSpelling)];
   return existsSync(other) && !existsSync(usual) ? other : usual;
+}
+
+/** Returns the folder to which the paths in the settings are relative. A descriptor has none, so that is the working folder. */
+export function configFolder(options: ConfigChoice): string {
+  const file = configFile(options);
+  return descriptorOf(file) === null ? dirname(file) : '.';
 }
 
 /** Who reads the files of a run. */
 export interface Reader {
   readonly report: Report;
   readonly checkKeys: CheckKeys;
+  /** How to wait for files that are pipes. By default, for as long as it takes. */
+  readonly pipes?: Omit<PipeWait, 'say'>;
 }
 
 /** The settings decide which processes there are, so the names in them can be checked only afterwards. */
@@ -66,7 +73,7 @@ export async function readConfig(
   }
   let text: string;
   try {
-    text = readTextFile(file, yamlBytesMax).text;
+    text = readProjectFile(file, yamlBytesMax).text;
   } catch (error) {
     report(`${file}: cannot read this config file: ${reasonOf(error)}`);
     return err('failed');
@@ -77,7 +84,10 @@ export async function readConfig(
   reportProblems(problems, report);
   if (problems.length > 0) return err('usage');
   const fits = (known: KnownProcesses | null) => {
-    const all = known && { ...known, entries: [...new Set([...known.entries, ...entriesBeside(file)])] };
+    const all = known && {
+      ...known,
+      entries: [...new Set([...known.entries, ...entriesBeside(configFolder(options))])],
+    };
     const found = parseConfig(file, text, all, checkKeys).problems;
     reportProblems(found, report);
     return found.length === 0;
@@ -89,7 +99,7 @@ export async function readConfig(
 /** Returns the paths of the env files that some settings name, without the optional ones that are missing. */
 export function ownEnvFiles({ envFiles }: Settings, options: ConfigChoice): readonly string[] {
   return envFiles.flatMap(({ path, isOptional }) => {
-    const file = isAbsolute(path) ? path : join(dirname(configFile(options)), path);
+    const file = isAbsolute(path) ? path : join(configFolder(options), path);
     return isOptional && !existsSync(file) ? [] : [file];
   });
 }
@@ -130,11 +140,11 @@ function withEnvFiles(
 }
 
 /**
- * Returns the names in all Procfiles beside this file, such as Procfile.dev. Each of them can run with its settings, and so can a cluster
+ * Returns the names in all Procfiles in the folder of the settings, such as Procfile.dev. Each of them can run with its settings, and so can a cluster
  * without a Procfile.
  */
-function entriesBeside(file: string): readonly string[] {
-  return procfilesIn(dirname(file)).flatMap((name) =>
-    tryOr(() => parseProcfile(name, readTextFile(name).text).entries.map((entry) => entry.name), []),
+function entriesBeside(folder: string): readonly string[] {
+  return procfilesIn(folder).flatMap((name) =>
+    parseProcfile(name, peekProjectFile(name)).entries.map((entry) => entry.name),
   );
 }

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import { readTextFile } from '../base/files/text-file.ts';
+import { readProjectFile } from '../base/files/piped-files.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { type Warning, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -46,7 +46,7 @@ export function readEnvFiles(
     }
     let text: string;
     try {
-      text = readTextFile(name).text;
+      text = readProjectFile(name).text;
     } catch (error) {
       if (!isNamed && ['ENOENT', 'EISDIR'].includes(errnoCode(error) ?? '')) continue;
       report(`${name}: cannot read this env file: ${reasonOf(error)}`);

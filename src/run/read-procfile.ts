@@ -1,7 +1,7 @@
 /** Reads and parses the Procfile that the user means, and says what is wrong with it. */
 import { dirname, join } from 'node:path';
 import type { DecodedText } from '../base/decode-text.ts';
-import { readTextFile } from '../base/files/text-file.ts';
+import { readProjectFile } from '../base/files/piped-files.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { reasonOf } from '../base/thrown.ts';
@@ -18,9 +18,6 @@ export function readProcfile(file: string, report: Report): Result<Procfile, Ref
   return read.ok ? usable(parseProcfile(read.value.name, read.value.text), report) : read;
 }
 
-/** What standard input contained. It can be read only once, but a reload needs it again. */
-let standardInput: DecodedText | null = null;
-
 /** Returns the text of the file and its name for problems. */
 export function readProcfileText(
   file: string,
@@ -28,9 +25,7 @@ export function readProcfileText(
 ): Result<DecodedText & { readonly name: string }, Refusal> {
   const name = file === '-' ? 'stdin' : file;
   try {
-    if (file !== '-') return ok({ name, ...readTextFile(file) });
-    standardInput ??= readTextFile(0);
-    return ok({ name, ...standardInput });
+    return ok({ name, ...readProjectFile(file) });
   } catch (error) {
     report(`${name}: ${reason(file, error)}`);
     return err('failed');

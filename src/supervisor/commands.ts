@@ -23,8 +23,11 @@ export interface RunFiles {
   read(): Promise<Result<readonly ProcessSpec[], string>>;
   /** Resolves to the specs of processes that the run has left out. Names that the files do not contain are skipped. */
   leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>>;
-  /** Resolves to the specs with which these processes would start now. Unchanged specs may be omitted. */
-  current(specs: readonly ProcessSpec[]): Promise<Result<readonly ProcessSpec[], string>>;
+  /** Resolves to the specs with which these processes would start now. Unchanged specs may be omitted. `warn` gets each named pipe whose old text stays. */
+  current(
+    specs: readonly ProcessSpec[],
+    warn?: (text: string) => void,
+  ): Promise<Result<readonly ProcessSpec[], string>>;
   /** Called after the run has changed to what the files say. */
   applied(plan: ReloadPlan): void;
 }
@@ -201,14 +204,14 @@ export class Commands {
   async #refresh(chosen: () => readonly SupervisedProcess[], warn?: Warn): Promise<void> {
     const { processes, files } = this.#run;
     const before = processes.all.map(({ spec }) => spec);
-    const read = await files.current(before);
+    const warnOfStale = (code: 'stale-settings' | 'stale-pipe', message: string): void => {
+      warn?.({ code, message });
+      chosen()[0]?.note(message.replaceAll('\n', '; '));
+    };
+    const read = await files.current(before, (text) => warnOfStale('stale-pipe', text));
     // Another command may have brought newer settings meanwhile.
     if (processes.all.some(({ spec }) => !before.includes(spec))) return this.#refresh(chosen, warn);
-    if (!read.ok) {
-      const message = `keeping the old settings: ${read.error}`;
-      warn?.({ code: 'stale-settings', message });
-      return chosen()[0]?.note(message.replaceAll('\n', '; '));
-    }
+    if (!read.ok) return warnOfStale('stale-settings', `keeping the old settings: ${read.error}`);
     const fresh = new Map(read.value.map((spec) => [spec.name, spec]));
     // New settings may name further dependencies, which are then chosen too.
     for (let left = -1; left !== fresh.size; ) {

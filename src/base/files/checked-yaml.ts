@@ -36,6 +36,9 @@ export interface CheckedYaml<T> {
   lineOf(path: YamlPath): number;
 }
 
+/** Each check of a quoted value validates the whole file again. */
+const quoteChecksMax = 20;
+
 /** Reads the text of a file. An empty one counts as an empty map. Never throws on user input. */
 export function readYaml<T>(
   file: string,
@@ -71,11 +74,32 @@ export function readYaml<T>(
   if (checked.success) return ok({ data: checked.data, problemsOf, lineOf });
   const space = yaml.noBreakSpace();
   if (space !== null) return err([problemAt('yaml', space)]);
+  let quoteChecks = quoteChecksMax;
   const withHint = (complaint: Complaint): Complaint => {
-    const hint = format.hintAt?.(complaint.path, value.value);
+    const isQuoted = complaint.target === 'value' && /["']/.test(text.charAt(yaml.offsetAt(complaint.path, 'value')));
+    const needsNoQuotes = isQuoted && quoteChecks-- > 0 && fitsUnquoted(value.value, complaint.path, format);
+    const hint = needsNoQuotes
+      ? 'remove the quotes, which make it a string'
+      : format.hintAt?.(complaint.path, value.value);
     return hint === undefined ? complaint : { ...complaint, hint };
   };
   return err(problemsOf(checked.error.issues.flatMap((issue) => complaintsOf(issue, [], format)).map(withHint)));
+}
+
+/** Whether the schema accepts the number or the boolean that the string at `path` spells. */
+function fitsUnquoted(content: unknown, path: YamlPath, format: YamlFormat<unknown>): boolean {
+  const copy: unknown = structuredClone(content);
+  const key = path.at(-1);
+  const parent = path
+    .slice(0, -1)
+    .reduce((node, step) => (node instanceof Object ? Reflect.get(node, step) : null), copy);
+  if (key === undefined || !(parent instanceof Object)) return false;
+  const text: unknown = Reflect.get(parent, key);
+  if (typeof text !== 'string' || !/^(?:-?\d+(?:\.\d+)?|true|false)$/.test(text)) return false;
+
+  Reflect.set(parent, key, /\d/.test(text) ? Number(text) : text === 'true');
+  const complaints = format.schema.safeParse(copy).error?.issues.flatMap((issue) => complaintsOf(issue, [], format));
+  return !complaints?.some((other) => other.path.join() === path.join());
 }
 
 function complaintsOf(issue: core.$ZodIssue, above: YamlPath, format: YamlFormat<unknown>): Complaint[] {

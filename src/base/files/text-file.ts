@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { type DecodedText, decodeText } from '../decode-text.ts';
 
 /** The default limit, far above any Procfile or env file: Linux limits an environment to 2 MiB. */
-const textBytesMax = 4 * 1024 * 1024;
+export const textBytesMax = 4 * 1024 * 1024;
 /** The limit for YAML, which takes longer to read. */
 export const yamlBytesMax = 1024 * 1024;
 
@@ -35,7 +35,7 @@ export function readBytes(file: string | number, bytesMax = textBytesMax): Buffe
 }
 
 /** Returns an error with the same fields as one of node:fs. */
-function tooLong(file: string | number, bytesMax: number): Error {
+export function tooLong(file: string | number, bytesMax: number): Error {
   const message = `longer than ${bytesMax / 1024 / 1024} MiB, which is the limit: check the file name`;
   return Object.assign(new Error(message), { syscall: 'read', path: String(file) });
 }

@@ -12,6 +12,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { text as readAll } from 'node:stream/consumers';
 import { invariant } from '../../base/assert.ts';
+import { pipeHandover } from '../../base/files/pipe-handover.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { noticeText } from '../../base/notice.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
@@ -195,11 +196,13 @@ export class ProcessLab implements Lab {
   }
 
   async #play(words: readonly string[], interrupted: AbortSignal): Promise<ScenarioResult | null> {
+    const handover = pipeHandover();
     // In our process group, a run would get Ctrl-C twice, and take that for an order to exit without cleaning up.
     const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...words]), {
-      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...handover.env },
       detached: true,
     });
+    handover.send(child);
     const stop = () => child.kill('SIGTERM');
     interrupted.addEventListener('abort', stop);
     const [output, errors] = await Promise.all([

@@ -3,6 +3,7 @@
 import { basename, dirname, relative, resolve } from 'node:path';
 import { type Document, isMap, type Node, parseDocument } from 'yaml';
 import { invariant } from '../../base/assert.ts';
+import { descriptorOf } from '../../base/files/piped-files.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -280,7 +281,10 @@ function removeTraffic(document: Document, scenario: Scenario): void {
 export function projectOf({ text, scenario, file, flags }: Subject): string {
   if (documentOf(text).has('name')) return scenario.name;
   const { procfile } = runOptionsOf(scenario, file, flags);
-  return basename(procfile == null ? folderOf(scenario, file) : dirname(procfile)) || scenario.name;
+  return (
+    basename(procfile == null || descriptorOf(procfile) !== null ? folderOf(scenario, file) : dirname(procfile)) ||
+    scenario.name
+  );
 }
 
 /** Reads all values as strings: VERSION: 1.10 must not become 1.1. */

@@ -5,6 +5,7 @@ import { setMaxListeners } from 'node:events';
 import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { descriptorOf } from '../../base/files/piped-files.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { warning } from '../../base/notice.ts';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
@@ -120,6 +121,12 @@ Exit codes: 0 passed, 1 failed, 2 invalid input, 3 inconclusive.`,
     if (flags.plan && (flags.report ?? flags.junit) !== null)
       return misused('--plan runs no trials, so it cannot write a report: remove --report and --junit');
     const procfile = flags.procfile ?? (file === undefined ? flags.fileDefaults.procfile : null) ?? null;
+    if (procfile !== null && descriptorOf(procfile) !== null)
+      complain(
+        warning(
+          'the Procfile comes from a pipe, so pass it with -f again when you run the scenarios that the search finds',
+        ),
+      );
     const given = await readSubject(file, clusterFlags({ ...flags, procfile }), flags);
     if (!given.ok) return refuse(given.error);
     const plan = await quietPlan(given.value, given.value.flags);
@@ -258,7 +265,8 @@ async function procfileSubject(
   const isFromFlags = own.action.length > 0;
   const advice = isFromFlags ? 'run clusterctl init, or pass' : 'pass a scenario file, or';
   if (!existsSync(procfile)) return err([`${procfile} not found: ${advice} a Procfile with -f`]);
-  const file = isFromFlags ? actionsFile : procfile;
+  // Commands run in the folder of this file, and a descriptor has none.
+  const file = isFromFlags ? actionsFile : descriptorOf(procfile) === null ? procfile : defaultProcfile;
   const text = isFromFlags ? scenarioOfCommands(actionCommandsOf(own), { procfile }) : 'cluster: {}\n';
   const parsed = parseScenario(file, text);
   if (!parsed.ok) return err(parsed.error.map(({ message }) => `--action: ${message}`));

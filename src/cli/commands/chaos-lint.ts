@@ -39,7 +39,9 @@ export const command = defineCommand({
 
 /** Returns what the flags say about the cluster of every scenario. */
 export function clusterFlags(flags: ClusterFlags & RemoteValues): ClusterFlags {
-  return { ...flags, remote: remoteOptions(flags, process.cwd()) };
+  // Scenarios resolve this path against the working folder.
+  const procfile = flags.procfile === '-' ? '/dev/stdin' : flags.procfile;
+  return { ...flags, procfile, remote: remoteOptions(flags, process.cwd()) };
 }
 
 /** Returns the YAML files in a folder, sorted by name, or the path itself if it is not a folder with YAML files. */

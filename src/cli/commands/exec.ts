@@ -1,8 +1,9 @@
 /** `clusterctl exec CMD…` runs a command in the environment of the Procfile's processes, like `foreman run`. */
 
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { adoptPipedFiles, descriptorOf, isPiped } from '../../base/files/piped-files.ts';
 import { warning } from '../../base/notice.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { suggest } from '../../base/suggest.ts';
@@ -12,7 +13,7 @@ import { withRunDefaults } from '../../run/environment.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { procfileOf, stateDirOf } from '../../run/options.ts';
 import { processSettings, settingsEnv } from '../../run/process-settings.ts';
-import { configFile, readConfig, withSharedTemplates } from '../../run/read-config.ts';
+import { configFile, configFolder, readConfig, withSharedTemplates } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfile } from '../../run/read-procfile.ts';
 import { keptEtcdctlEnv } from '../../run/sharing/etcdctl-env.ts';
@@ -71,15 +72,18 @@ export async function exec(
   const reply = run === null ? null : await askSupervisor(run.address, { command: 'environment' });
   const ofRun = reply?.ok === true ? reply.environment : undefined;
   const given = runOptions(flags);
+  const named = [given.procfile, given.config, ...(given.envFiles ?? [])].filter((file) => typeof file === 'string');
+  adoptPipedFiles(ofRun?.pipes ?? {}, named);
   enterProject(given, ofRun?.cwd);
   const wanted = await withDeclaredFiles(ofRun === undefined ? given : withRunDefaults(given, ofRun));
   // Inherited variables can override env files, and those of the run must not override `exec --env .env.test`.
   const hasOtherFiles =
     given.envFiles !== null &&
-    !isDeepStrictEqual(
-      given.envFiles.map((file) => resolve(file)),
-      ofRun?.envFiles,
-    );
+    (given.envFiles.some((file) => descriptorOf(file) !== null) ||
+      !isDeepStrictEqual(
+        given.envFiles.map((file) => resolve(file)),
+        ofRun?.envFiles,
+      ));
   const inherited = { ...(!hasOtherFiles && ofRun?.variables), ...process.env };
   const variables = readEnvFiles(wanted, complain, inherited);
   if (!variables.ok) return exitCode[variables.error];
@@ -131,7 +135,7 @@ export async function exec(
     complain(warning(run === null ? `${text} (nothing runs here)` : text));
   const [file, rest] = args.length > 0 ? [program, args] : ['/bin/sh', ['-c', ofEntry ?? program]];
   // An entry runs in its own folder. Any other command runs where the user is.
-  const ownFolder = settings.cwd === null ? undefined : resolve(dirname(configFile(wanted)), settings.cwd);
+  const ownFolder = settings.cwd === null ? undefined : resolve(configFolder(wanted), settings.cwd);
   const cwd = ofEntry === null ? here : ownFolder;
   const { runInForeground } = await import('../foreground.ts');
   const child = runInForeground(file, rest, { ...env, ...ofTest }, cwd);
@@ -147,7 +151,7 @@ function isUnknown(word: string, path: string): boolean {
 }
 
 function entryCommand(name: string, file: string): string | null {
-  if (!existsSync(file)) return null;
+  if (!existsSync(file) && !isPiped(file)) return null;
   const procfile = readProcfile(file, complain);
   return procfile.ok ? (procfile.value.entries.find((entry) => entry.name === name)?.command ?? null) : null;
 }

@@ -17,7 +17,7 @@ import { realPath } from '../../supervisor/control/path.ts';
 import { proxyAddress, runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import { procfileOf, type RunOptions, stateDirOf } from '../options.ts';
+import { procfileLocation, type RunOptions, stateDirOf } from '../options.ts';
 import type { EtcdCall } from '../process-endpoint.ts';
 import { DataRecords } from './data-records.ts';
 import { configuredFolders, dataIn, isLiteralEtcd, openFolders, showsEtcdFolder } from './etcd-folders.ts';
@@ -61,7 +61,7 @@ export class FolderCheck {
     this.#options = options;
     this.#requestFolder = requestFolder;
     this.#events = events;
-    this.#records = new DataRecords(options.members === null ? procfileOf(options) : null);
+    this.#records = new DataRecords(options.members === null ? procfileLocation(options) : null);
   }
 
   /** Resolves to the process as it may start, or to the refusal. `isNew` is false if the run has the process already. */

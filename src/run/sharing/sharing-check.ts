@@ -16,7 +16,7 @@ import { answers } from '../../base/system/bind.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import { procfileOf, type RunOptions, stateDirOf } from '../options.ts';
+import { procfileLocation, type RunOptions, stateDirOf } from '../options.ts';
 import type { Report } from '../report.ts';
 import { ContainerCheck } from './container-check.ts';
 import { askDevelopment, unknownHoldingsText } from './development.ts';
@@ -44,7 +44,7 @@ export class SharingCheck implements TestSurroundings {
 
   /** `requestFolder` is a private folder of the run. Without one, calls of etcd are not observed. */
   constructor(options: RunOptions, requestFolder: string | null, report: Report) {
-    const procfile = options.members === null ? procfileOf(options) : null;
+    const procfile = options.members === null ? procfileLocation(options) : null;
     const warnOnce = (text: string): void => this.warnOnce(text);
     this.#isTest = options.isIsolated;
     this.#report = report;

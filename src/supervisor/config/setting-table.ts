@@ -36,6 +36,11 @@ const settingTable = {
       from.flag("Whether the program's children get the stop signal too (default: true, except for known servers)"),
     reload: 'adjust',
   },
+  keepDetached: {
+    schema: (from) =>
+      from.flag('Whether start spares processes that have left its process group, such as a browser (default: false)'),
+    reload: 'adjust',
+  },
   graceMs: {
     key: 'grace',
     schema: (from) => from.milliseconds('From the stop signal to SIGKILL (default 10s)'),

@@ -63,7 +63,7 @@ export interface ControlRequest extends StartingRequest {
 /** An unexpected result of a request that was carried out. */
 export interface ControlWarning {
   /** `exited`: a process without a ready check exited with code 0, so it may be a task. */
-  readonly code: 'stale-settings' | 'failed' | 'exited' | 'not-ready' | 'run-ended';
+  readonly code: 'stale-settings' | 'stale-pipe' | 'failed' | 'exited' | 'not-ready' | 'run-ended';
   readonly message: string;
   /** An excerpt of what the process printed before it exited. */
   readonly output?: string;
@@ -80,6 +80,8 @@ export interface RunEnvironment {
   readonly envFiles: readonly string[] | null;
   readonly envRules: EnvRules;
   readonly stateDir: string;
+  /** The bytes of the files that are pipes, in base64, by their paths. Absent if there are none. */
+  readonly pipes?: Readonly<Record<string, string>>;
 }
 
 /** What a process of `start` uses, and a test beside it must leave alone. Commands may hold secrets, so they are digests. */

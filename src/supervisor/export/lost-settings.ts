@@ -45,6 +45,7 @@ const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boole
   port: ({ port }, { inEtcdImage }) => inEtcdImage && port !== null,
   ports: ({ ports }, { inEtcdImage }) => inEtcdImage && Object.keys(ports).length > 0,
   stopSignal: (_, { inEtcdImage, unit }) => inEtcdImage && unit.stopSignal !== 'SIGTERM',
+  keepDetached: ({ keepDetached }) => keepDetached === true,
   signalChildren: ({ signalChildren }) => signalChildren !== null,
   grace: kept,
   replicas: kept,

@@ -35,6 +35,13 @@ const partsFreshMs = 20;
 /** By what the orphans of an instance are recognised. */
 type Origin = Pick<RunningInstance, 'tag' | 'launcherId'>;
 
+export interface StrayPolicy {
+  /** Whether they outlive the instance. */
+  areKept(): boolean;
+  /** Called before each signal that is meant to end them. */
+  onEnding(pids: readonly number[]): void;
+}
+
 /** Adds the tag that marks all descendants of the process. A nested supervisor extends the outer tag. */
 export function taggedEnvironment(env: ProcessSpec['env'], tag: string): ProcessSpec['env'] {
   const outer = process.env[tagVariable];
@@ -110,6 +117,8 @@ export class ProcessGroup {
   /** Null unless a daemon outside the group is stopping, and has a fallback signal. */
   #daemonStop: DaemonStop | null = null;
   stopEvents: StopEvents = ignoredStopEvents;
+  /** Decides on the processes that have left the group. Its daemon is not among them. */
+  strayPolicy: StrayPolicy = { areKept: () => false, onEnding() {} };
 
   constructor(
     leader: GroupLeader,
@@ -267,7 +276,7 @@ export class ProcessGroup {
     if (signal === 'SIGKILL') {
       this.#stop?.signal(signal);
       this.#daemonStop?.close('killed');
-      for (const pid of this.#livingOutsiders()) trySignal(pid, signal);
+      if (!this.strayPolicy.areKept()) this.#endStrays(this.#livingOutsiders(), signal);
     }
     this.resume(); // a suspended process reacts to no signal but SIGKILL
   }
@@ -294,13 +303,18 @@ export class ProcessGroup {
   }
 
   signalStrays(signal: Signal): void {
-    for (const pid of this.#strays) trySignal(pid, signal);
+    this.#endStrays(this.#strays, signal);
+  }
+
+  #endStrays(pids: readonly number[], signal: Signal): void {
+    if (pids.length > 0) this.strayPolicy.onEnding(pids.filter((pid) => pid !== this.#daemon));
+    for (const pid of pids) trySignal(pid, signal);
   }
 
   /** Finds what is left of the instance with this tag. */
   async survey(scan: ProcessScan, tag: string): Promise<Leftovers> {
     const leftovers = await scan.leftovers({ groupId: this.id, tag, outputs: this.outputs });
-    this.#strays = [...new Set([...leftovers.strays, ...this.#livingOutsiders()])];
+    this.#strays = this.strayPolicy.areKept() ? [] : [...new Set([...leftovers.strays, ...this.#livingOutsiders()])];
     return { group: leftovers.group && !this.#isGone, strays: this.#strays };
   }
 

@@ -1,5 +1,7 @@
 /** The newest instance of a process: starts its group, signals it, and finds what survives it. */
+import { listed } from '../../base/english.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { plainText } from '../../base/plain-text.ts';
 import type { RequestScreen } from '../containers/owned-containers.ts';
 import type { ProcessContainers } from '../containers/process-containers.ts';
 import type { LogChannel } from '../output/log-mux.ts';
@@ -7,6 +9,7 @@ import { Daemon } from './daemon.ts';
 import { GracePeriod } from './grace-period.ts';
 import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
 import { InProcessGroup } from './in-process-group.ts';
+import { nameOf } from './inspect.ts';
 import type { Effect, Exit, Input, Signal, State } from './machine.ts';
 import type { ProcessTerminal } from './process-terminal.ts';
 import type { ProcessScan } from './scan.ts';
@@ -33,6 +36,8 @@ export interface ProcessEvents {
   /** Decides on each request of a client about a container. Without it, all pass. */
   readonly onContainerRequest?: RequestScreen;
 }
+
+const straysNamedMax = 10;
 
 type SignalEffect = Extract<Effect, { type: 'signal' }>;
 
@@ -104,6 +109,14 @@ export class Instance {
       onEndedByFallback: (program, fallback) => this.grace.noteEndedByFallback(program, fallback),
       onOverdue: (pids) => this.#noteOverdue(pids),
       onStuck: () => this.#led === group && feed({ type: 'graceElapsed' }),
+    };
+    const named = new Set<number>();
+    group.strayPolicy = {
+      areKept: () => this.#owner.spec.keepDetached === true,
+      onEnding: (pids) => {
+        this.#noteStrays(pids.filter((pid) => !named.has(pid)));
+        for (const pid of pids) named.add(pid);
+      },
     };
     terminal.replace(group.terminal);
     events.onStarted(group.id, group.outputs);
@@ -178,6 +191,17 @@ export class Instance {
     if (this.#led?.expireGrace()) return;
     this.#noteOverdue(this.group?.survivors() ?? []);
     this.#tools.feed({ type: 'graceElapsed' });
+  }
+
+  /** One of them may be the browser that a development server has opened. */
+  #noteStrays(pids: readonly number[]): void {
+    if (pids.length === 0) return;
+    const shown = pids.slice(0, straysNamedMax).map((pid) => `${plainText(nameOf(pid))} (process ${pid})`.trim());
+    const more = pids.length > straysNamedMax ? [`${pids.length - straysNamedMax} more`] : [];
+    this.#tools.log.note(
+      `ending ${listed([...shown, ...more], 'and')}, which had left its process group: ` +
+        'with keepDetached: true in clusterctl.yaml, start keeps such processes',
+    );
   }
 
   #noteOverdue(pids: readonly number[]): void {

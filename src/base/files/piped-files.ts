@@ -1,0 +1,185 @@
+/**
+ * Reads the files of a project, which may be pipes, as password managers provide them. A pipe has its text only once,
+ * but a run reads its files many times. So the text stays in this process, and reaches no file and no argument.
+ *
+ * - A descriptor, such as `-`, `/dev/stdin` or the `/dev/fd/63` of `<(…)`, is read once.
+ * - A named pipe is read once, and again when `withPipes` renews it.
+ */
+import { spawn } from 'node:child_process';
+import { fstatSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { isatty } from 'node:tty';
+import { type DecodedText, decodeText } from '../decode-text.ts';
+import { parseObject } from '../json-check.ts';
+import { SerialQueue } from '../serial-queue.ts';
+import { tryOr } from '../try-or.ts';
+import { readPipe } from './read-pipe.ts';
+import { readBytes, textBytesMax, tooLong } from './text-file.ts';
+
+/** The bytes of pipes in base64. A key is an absolute path, and `/dev/fd/N` for a descriptor. */
+export type PipedFiles = Readonly<Record<string, string>>;
+
+export interface PipeWait {
+  /** Gets a sentence if a writer takes long. */
+  say(text: string): void;
+  /** How long all writers together may take. By default there is no limit. */
+  readonly timeoutMs?: number;
+  /** If present, named pipes are read again. It is called for each one whose old text stays. */
+  onUnrenewed?(problem: string): void;
+}
+
+/** Set for a child process whose standard input has the `PipedFiles` of its parent, as JSON. */
+export const pipedFilesVariable = 'CLUSTERCTL_PIPED_FILES';
+const sayAfterMs = 1_000;
+/** A writer that is already waiting needs this long, even if another one has used up the timeout. */
+const timeoutMinMs = 500;
+
+/** A program has several bundles, and each has its own copy of this module. */
+const contentsKey: unique symbol = Symbol.for('clusterctl.piped-files');
+const shared: typeof globalThis & { [contentsKey]?: Map<string, Buffer> } = globalThis;
+shared[contentsKey] ??= new Map();
+const contents = shared[contentsKey];
+const readers = new SerialQueue();
+/** Null outside `withPipes`, where a read may block. */
+let pending: {
+  /** The pipes that were asked for, and have to be read. */
+  readonly wanted: Map<string, string>;
+  readonly outdated: Set<string>;
+  readonly failures: Map<string, Error>;
+} | null = null;
+
+/** Returns the descriptor that a path stands for, or null. */
+export function descriptorOf(file: string): number | null {
+  const [, number] = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(file) ?? [];
+  return file === '-' || file === '/dev/stdin' ? 0 : number === undefined ? null : Number(number);
+}
+
+/** Whether the file is a descriptor or a named pipe. */
+export function isPiped(file: string): boolean {
+  return descriptorOf(file) !== null || tryOr(() => statSync(file).isFIFO(), false);
+}
+
+/** Reads a file as `readTextFile` does, but a pipe only once. Throws the same errors. */
+export function readProjectFile(file: string, bytesMax = textBytesMax): DecodedText {
+  const bytes = isPiped(file) ? pipedBytes(file) : readBytes(file, bytesMax);
+  if (bytes.length > bytesMax) throw tooLong(file, bytesMax);
+  return decodeText(bytes);
+}
+
+/** Returns the text of a file without waiting for a writer, and without using up a pipe. Empty if that is impossible. */
+export function peekProjectFile(file: string, bytesMax = textBytesMax): string {
+  return isPiped(file) && !contents.has(keyOf(file)) ? '' : tryOr(() => readProjectFile(file, bytesMax).text, '');
+}
+
+/**
+ * Runs `read`, which calls `readProjectFile`, without blocking. One file may name the next, so `read` is repeated after
+ * each pipe that it has asked for. It must have no other effects, and must not call this function.
+ */
+export function withPipes<T>(read: () => Promise<T>, wait: PipeWait): Promise<T> {
+  return readers.run(async () => {
+    const named = wait.onUnrenewed === undefined ? [] : namedKeys();
+    const state = { wanted: new Map<string, string>(), outdated: new Set(named), failures: new Map<string, Error>() };
+    const endMs = performance.now() + (wait.timeoutMs ?? Number.POSITIVE_INFINITY);
+    pending = state;
+    try {
+      for (;;) {
+        state.wanted.clear();
+        const result = await read();
+        const [first] = state.wanted;
+        if (first === undefined) return result;
+
+        const [key, file] = first;
+        const saying = setTimeout(() => wait.say(waitText(file)), sayAfterMs);
+        const bytes = await readPipe(descriptorOf(file) ?? file, Math.max(timeoutMinMs, endMs - performance.now()));
+        clearTimeout(saying);
+        if (bytes.ok) contents.set(key, bytes.value);
+        else if (state.outdated.has(key)) wait.onUnrenewed?.(`${file}: ${bytes.error.message}`);
+        else state.failures.set(key, bytes.error);
+        state.outdated.delete(key);
+      }
+    } finally {
+      pending = null;
+    }
+  });
+}
+
+export function hasNamedPipes(): boolean {
+  return namedKeys().length > 0;
+}
+
+/** Call this before another start in the same process. */
+export function forgetNamedPipes(): void {
+  for (const key of namedKeys()) contents.delete(key);
+}
+
+/** Returns what this process has read from pipes. It holds secrets. */
+export function pipedFiles(): PipedFiles {
+  return Object.fromEntries([...contents].map(([key, bytes]) => [key, bytes.toString('base64')]));
+}
+
+/** Takes what another process has read. `own` are paths that this process has been given: its /dev/fd/63 is another pipe. */
+export function adoptPipedFiles(files: Readonly<Record<string, unknown>>, own: readonly string[] = []): void {
+  const kept = own.filter((file) => descriptorOf(file) !== null).map(keyOf);
+  for (const [key, text] of Object.entries(files))
+    if (typeof text === 'string' && !kept.includes(key)) contents.set(key, Buffer.from(text, 'base64'));
+}
+
+/** Call this first in a program that may have been started with `pipedFilesVariable`. Its children do not inherit that. */
+export function adoptPipedFilesOfParent(): void {
+  if (process.env[pipedFilesVariable] === undefined) return;
+  delete process.env[pipedFilesVariable];
+  adoptPipedFiles(parseObject(readBytes(0, Number.POSITIVE_INFINITY).toString()) ?? {});
+}
+
+function pipedBytes(file: string): Buffer {
+  const key = keyOf(file);
+  const known = contents.get(key);
+  if (pending?.outdated.has(key)) pending.wanted.set(key, file);
+  if (known !== undefined) return known;
+  const failure = pending?.failures.get(key);
+  if (failure !== undefined) throw failure;
+
+  const descriptor = descriptorOf(file);
+  if (descriptor !== null && !isReadable(descriptor))
+    throw new Error('this descriptor is not open: pass the pipe or the file on the command line');
+  if (pending !== null && (descriptor === null || !isatty(descriptor))) {
+    pending.wanted.set(key, file);
+    throw new Error('this pipe has not been read yet');
+  }
+  const bytes = readBlocking(file, descriptor);
+  contents.set(key, bytes);
+  return bytes;
+}
+
+/** No timer fires during the read, so a shell says what it waits for. */
+function readBlocking(file: string, descriptor: number | null): Buffer {
+  if (descriptor !== null && isatty(descriptor)) return readBytes(descriptor);
+  const script = `sleep ${sayAfterMs / 1000} 2>/dev/null && printf 'clusterctl: %s\\n' "$0" >&2`;
+  const notice = spawn('/bin/sh', ['-c', script, waitText(file)], { stdio: ['ignore', 'ignore', 'inherit'] });
+  notice.on('error', () => {}).unref();
+  try {
+    return readBytes(descriptor ?? file);
+  } finally {
+    notice.kill('SIGKILL');
+  }
+}
+
+/** Node has descriptors of its own, which are none of these. */
+function isReadable(descriptor: number): boolean {
+  const stat = tryOr(() => fstatSync(descriptor), null);
+  return stat !== null && (stat.isFIFO() || stat.isFile() || stat.isSocket() || stat.isCharacterDevice());
+}
+
+function waitText(file: string): string {
+  if (descriptorOf(file) === null) return `waiting for a program to write the named pipe ${file}`;
+  return `waiting for the end of ${descriptorOf(file) === 0 ? 'standard input' : file}`;
+}
+
+function keyOf(file: string): string {
+  const descriptor = descriptorOf(file);
+  return descriptor === null ? resolve(file) : `/dev/fd/${descriptor}`;
+}
+
+function namedKeys(): readonly string[] {
+  return [...contents.keys()].filter((key) => descriptorOf(key) === null);
+}
