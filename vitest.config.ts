@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { LongestFirst } from './test/support/runner/longest-first.ts';
 import { QuietReporter } from './test/support/runner/quiet-reporter.ts';
-import { wrappedPool } from './test/support/runner/wrapped-pool.ts';
+import { sessionPool } from './test/support/runner/session-pool.ts';
 import { isFull } from './test/support/sweep.ts';
 
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));
@@ -26,7 +26,8 @@ const offlineEnv = {
 };
 
 const common = {
-  ...(wrapper && { pool: wrappedPool(wrapper), env: offlineEnv }),
+  pool: sessionPool(wrapper),
+  ...(wrapper && { env: offlineEnv }),
   setupFiles: recordsResults ? ['test/support/runner/file-cpu-time.ts', 'test/support/runner/count-starts.ts'] : [],
   // Keeping transformed modules saves a third of the next run of one file. The global setup may reinstall node_modules.
   experimental: { fsModuleCache: true, fsModuleCachePath: 'tmp/module-cache' },

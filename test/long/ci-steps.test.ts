@@ -179,8 +179,8 @@ it('gives each worker a network namespace of its own', async ({ skip }) => {
       await once(net.createServer().listen(2379, '127.0.0.1'), 'listening').finally(() => fs.appendFileSync('runs', 'x'));
       await vi.waitUntil(() => fs.statSync('runs').size >= 2, 300_000);
     });`;
-  const config = `import { wrappedPool } from '${runner}/wrapped-pool.ts';
-    export default { test: { maxWorkers: 2, pool: wrappedPool('${runner}/in-namespace.sh') } };`;
+  const config = `import { sessionPool } from '${runner}/session-pool.ts';
+    export default { test: { maxWorkers: 2, pool: sessionPool('${runner}/in-namespace.sh') } };`;
   const { lines } = await run(`suite 5 '' ${vitest}`, {
     'a.test.js': test,
     'b.test.js': test,
@@ -188,6 +188,33 @@ it('gives each worker a network namespace of its own', async ({ skip }) => {
   });
   expect(lines).toEqual(['2 passed, 0 failed, 0 skipped']);
 });
+
+it.for(['SIGINT', 'SIGKILL'] as const)(
+  'gives a worker a session of its own, and ends it and its command when Vitest gets %s',
+  async (signal, { onTestFinished }) => {
+    writeFiles({
+      'vitest.config.mts': `import { sessionPool } from '${root}/test/support/runner/session-pool.ts';
+        export default { test: { globals: true, pool: sessionPool() } };`,
+      'a.test.js': `import { execSync } from 'node:child_process';
+        it('blocks', () => { for (;;) execSync('echo $PPID $$ > new; mv new pids; exec sleep 600'); });`,
+    });
+    const running = execa(process.execPath, [`${root}/node_modules/vitest/vitest.mjs`, 'run'], {
+      cwd: folder,
+      reject: false,
+    });
+    const text = await until(() => existsSync(join(folder, 'pids')) && readFileSync(join(folder, 'pids'), 'utf8'));
+    const pids = text.split(' ').map(Number);
+    onTestFinished(() => {
+      for (const pid of pids.filter(isRunning)) process.kill(pid, 'SIGKILL');
+    });
+    const { stdout: sessions } = await execa('ps', ['-o', 'sess=', '-p', pids.join()]);
+
+    running.kill(signal);
+    await running;
+    await until(() => !pids.some(isRunning));
+    expect(sessions.split('\n').map(Number)).toEqual([pids[0], pids[0]]);
+  },
+);
 
 it('fails for skips that are not listed for this step, and passes with the lines that it prints', async () => {
   const test = `it('a', ({ skip }) => skip('cc is missing\\nand more'));
