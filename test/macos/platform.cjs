@@ -28,7 +28,11 @@ const { EventEmitter } = require('node:events');
 const { join } = require('node:path');
 const { lstatSync, readdirSync, watch } = fs;
 
+/** On macOS, fs.watch returns before its event stream runs, and earlier changes are lost. Node's own tests wait this long for it. */
+const streamStartMs = 200;
+
 function watchTree(root, { persistent }, listener) {
+  const startMs = performance.now() + streamStartMs;
   const watchers = new Map();
   const remove = (below) => {
     for (const [path, watcher] of watchers) {
@@ -41,7 +45,7 @@ function watchTree(root, { persistent }, listener) {
     const onEvent = (event, name) => {
       const path = join(below, name);
       if (event === 'rename') renew(path);
-      listener(event, path);
+      if (performance.now() >= startMs) listener(event, path);
     };
     watchers.set(below, watch(join(root, below), { persistent }, onEvent));
     for (const entry of readdirSync(join(root, below), { withFileTypes: true }))

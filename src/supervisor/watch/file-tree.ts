@@ -33,6 +33,8 @@ interface Folder {
   readonly isTop: boolean;
   readonly isLink: boolean;
   watcher: FSWatcher | null;
+  /** Starts the scan that follows the opening of a watcher of a tree. */
+  catchUp?: NodeJS.Timeout;
   isDropped: boolean;
 }
 
@@ -46,6 +48,8 @@ type Scan = 'first' | 'anew' | 'poll';
 export const fallbackPollMs = 5_000;
 /** The interval for what no event tells: changes of the root, of the targets of links, and in passages, and lost events. */
 export const unreportedPollMs = 1_000;
+/** On macOS, a watcher of a tree misses the changes before its event stream runs. The tree is scanned once more after this time. */
+const streamStartMs = 1_000;
 /** More links than this take turns. */
 const linksPerPollMax = 500;
 /** A scan yields to the event loop after this time. */
@@ -71,6 +75,8 @@ export class FileTree {
   #poll: NodeJS.Timeout | undefined;
   #slice: NodeJS.Immediate | undefined;
   #isScanned = false;
+  /** Until a rescan is complete, an event or another scan may be the first to find a file that only the new rules count. */
+  #isRescanning = false;
 
   constructor(root: string, options: TreeOptions) {
     this.#options = options;
@@ -81,6 +87,7 @@ export class FileTree {
   /** Call this when other files count. One that is new to the mirror has changed if it is newer than this Unix time. */
   rescan(sinceMs: number): void {
     if (this.#isScanned && this.#due.size === 0) this.#sinceMs = sinceMs;
+    this.#isRescanning = true;
     this.#schedule(this.#root, 'first');
   }
 
@@ -137,7 +144,9 @@ export class FileTree {
       this.#scan(folder, scan);
     }
     this.#slice = this.#due.size > 0 ? setImmediate(() => this.#scanSlice()) : undefined;
-    if (this.#due.size > 0 || this.#isScanned) return;
+    if (this.#due.size > 0) return;
+    this.#isRescanning = false;
+    if (this.#isScanned) return;
     this.#isScanned = true;
     this.#options.onScanned();
   }
@@ -182,9 +191,15 @@ export class FileTree {
         folder.watcher = watch(folder.path, options, (event, below) => this.#onEvent(folder, event, below));
         folder.watcher.on('error', fail);
         this.#polled.delete(folder);
+        if (method === 'tree') this.#catchUpLater(folder);
       } catch (error) {
         fail(error);
       }
+  }
+
+  #catchUpLater(top: Folder): void {
+    clearTimeout(top.catchUp);
+    top.catchUp = setTimeout(() => this.#schedule(top, 'anew'), streamStartMs).unref();
   }
 
   #pollEvery(folder: Folder, intervalMs: number): void {
@@ -258,7 +273,7 @@ export class FileTree {
     else folder.files.set(name, version);
     this.size += Number(before === undefined) - Number(version === undefined);
     const isOld =
-      scan === 'first' &&
+      (scan === 'first' || this.#isRescanning) &&
       before === undefined &&
       stats !== undefined &&
       !(stats.mtimeMs > this.#sinceMs && stats.mtimeMs <= Date.now() + 1);
@@ -267,6 +282,7 @@ export class FileTree {
 
   #drop(folder: Folder, onRemoved: (file: string) => void): void {
     folder.watcher?.close();
+    clearTimeout(folder.catchUp);
     this.#due.delete(folder);
     this.#polled.delete(folder);
     this.#tops.delete(folder);

@@ -10,6 +10,8 @@ import type { WatchSettings } from './settings.ts';
 import { type Unmatched, WatchedPaths } from './watched-paths.ts';
 
 const progressMs = 5_000;
+/** Modification times come from a coarse clock, so a file that is written just after a moment can be dated this much before it. */
+const fileClockLagMs = 20;
 const inotifyLimits: Readonly<Record<string, string>> = {
   ENOSPC: 'max_user_watches=524288',
   EMFILE: 'max_user_instances=1024',
@@ -45,7 +47,8 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     const burst = bursts.take(performance.now());
     schedule();
     if (burst === null) return;
-    // The burst may have brought a virtual environment, or another .gitignore.
+    // The burst may have brought a virtual environment, or another .gitignore. New ignore rules must come with their rescan.
+    refresh();
     paths.forget();
     const files = burst.files.filter((path) => paths.counts(path)).map(shown);
     if (files.length === 0) return;
@@ -89,11 +92,12 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
   };
   const trees = roots.map((root) => new FileTree(root, options));
   let refreshedMs = sinceMs;
-  const refreshing = setInterval(() => {
+  const refresh = () => {
     const nowMs = Date.now();
     if (paths.refresh()) for (const tree of trees) tree.rescan(refreshedMs);
-    refreshedMs = nowMs;
-  }, unreportedPollMs).unref();
+    refreshedMs = Math.max(sinceMs, nowMs - fileClockLagMs);
+  };
+  const refreshing = setInterval(refresh, unreportedPollMs).unref();
   return () => {
     clearInterval(refreshing);
     clearTimeout(timer);

@@ -41,8 +41,9 @@ async function mirror(
 ) {
   const changed = new Set<string>();
   const scanned = deferred();
+  const paths = new WatchedPaths({ folder: project, paths: patterns, ignore, debounceMs: 0 });
   const tree = new FileTree(folder, {
-    paths: new WatchedPaths({ folder: project, paths: patterns, ignore, debounceMs: 0 }),
+    paths,
     method,
     sinceMs: Number.POSITIVE_INFINITY,
     onChanged: (file) => changed.add(relative(folder, file)),
@@ -55,7 +56,7 @@ async function mirror(
     await expect.poll(() => [...changed].sort(), { interval: 5, timeout: 20_000 }).toEqual(files);
     changed.clear();
   };
-  return { tree, expectChanged };
+  return { tree, paths, expectChanged };
 }
 
 describe.each([process.platform === 'darwin' ? 'tree' : 'folders', 5] as const)('by the method %s', (method) => {
@@ -154,6 +155,29 @@ it('watches a tree at its root, whose events name paths', async () => {
   await expectChanged('src/lib/a.ts');
   // On Linux, Node makes further calls by itself.
   expect(watch.mock.calls[0]).toEqual([folder, { persistent: false, recursive: true }, expect.anything()]);
+});
+
+it('reports a change that comes before the event stream of a tree runs', async () => {
+  const { folder, at, write } = project('src/a.ts', 'src/lib/b.ts');
+  spyOn('watch').mockImplementation(() => ({ on() {}, close() {} }));
+  const { expectChanged } = await mirror(folder, ['src'], 'tree');
+  write('src/a.ts', 'changed');
+  write('src/new/c.ts');
+  fs.rmSync(at('src/lib/b.ts'));
+  await expectChanged('src/a.ts', 'src/lib/b.ts', 'src/new/c.ts');
+});
+
+it('takes no old file for a change if an event leads to its folder while a rescan is due', async () => {
+  const { folder, at, write } = project('.git/HEAD', 'lib/old.js', 'lib/new.js');
+  fs.utimesSync(at('lib/old.js'), 1, 1);
+  write('.gitignore', 'lib/');
+  const watch = spyOn('watch').mockImplementation(() => ({ on() {}, close() {} }));
+  const { tree, paths, expectChanged } = await mirror(folder, ['**/*.js'], 'tree');
+  write('.gitignore', '# nothing');
+  expect(paths.refresh()).toBe(true);
+  tree.rescan(2_000);
+  watch.mock.calls[0]?.[2]('change', 'lib/new.js');
+  await expectChanged('lib/new.js');
 });
 
 it('stats each matching file once, and lists no folder in which nothing can match', async () => {
@@ -258,6 +282,23 @@ it.each(['app/.gitignore', '.gitignore', '.git/info/exclude'])('looks again when
     )
     .toContain('lib/a.js');
   write('app/lib/new.js');
+  await expectChanged('lib/new.js');
+  expect(changed).not.toContain('lib/old.js');
+});
+
+it('takes no old file for a change if a burst has brought new ignore rules', async () => {
+  const { folder, at, write } = project('.git/HEAD', 'a.js', 'lib/old.js');
+  fs.utimesSync(at('lib/old.js'), 1, 1);
+  write('.gitignore', 'lib/');
+  const watch = spyOn('watch').mockImplementation(() => ({ on() {}, close() {} }));
+  const { changed, expectChanged } = await watching(folder, '**/*.js');
+  const notify = watch.mock.calls[0]?.[2];
+  write('.gitignore', '# nothing');
+  write('a.js', 'changed');
+  notify('change', 'a.js');
+  await expectChanged('a.js');
+  write('lib/new.js');
+  notify('rename', 'lib');
   await expectChanged('lib/new.js');
   expect(changed).not.toContain('lib/old.js');
 });
