@@ -18,13 +18,8 @@ steps:
       - { fault: resume b }
       - { wait: c is up }
       - { fault: elect b --voters c, say: "$b has had the first chance to be elected by $c. It must not win, because it lacks committed entries." }
-      - repeat: 2
-        do:
-          - { fault: partition --only b>c }
-          - { wait: 0.03..0.06 timeouts }
-          - { fault: partition --only c>b }
-          - { wait: 0.03..0.06 timeouts }
-      - { fault: partition --only none }
+      # If b has won, the try ends here and all links heal. b then overwrites committed entries, which the clients see.
+      - { wait: b is not leader, within: 0.1 timeouts }
       - { fault: elect c --voters b, until: elected, say: "$c is elected. It may serve reads only after it has committed an entry of its own term." }
       - repeat: 2
         say: $c and $b have exchanged a few messages. $c may commit only what $b has saved.

@@ -8,7 +8,7 @@ import { termAt } from '../../supervisor/observe/raft-log.ts';
 
 /** Each of `members` and `other` is a process, or a name from `names`. */
 export type MemberState =
-  /** It is enough that one of the `members` has the role. `up` is any role. */
+  /** It is enough that one of the `members` has the role. `up` is any role, and `not leader` any other role. */
   | { readonly type: 'role'; readonly members: readonly string[]; readonly role: (typeof roles)[number] }
   /** With `isCampaign`, a member that asks for pre-votes counts as in the term that it asks for. */
   | {
@@ -29,7 +29,7 @@ export type MemberState =
   | { readonly type: 'hears'; readonly members: readonly string[]; readonly other: string }
   | { readonly type: 'installed'; readonly members: readonly string[] };
 
-const roles = ['leader', 'candidate', 'follower', 'up'] as const;
+const roles = ['leader', 'candidate', 'follower', 'up', 'not leader'] as const;
 const relations = {
   'is in the term of': { type: 'term', behind: 0, isCampaign: false },
   'campaigns in the term of': { type: 'term', behind: 0, isCampaign: true },
@@ -47,7 +47,7 @@ export const stateForms = `A is ${roles.join('|')}, ${Object.keys(relations)
 
 /** Returns null if the text is not a state. */
 export function parseMemberState(text: string): MemberState | null {
-  const [, subject, word] = /^(\S+(?: or \S+)*) is (\S+)$/.exec(text) ?? [];
+  const [, subject, word] = /^(\S+(?: or \S+)*) is (.+)$/.exec(text) ?? [];
   const role = roles.find((one) => one === word);
   if (subject !== undefined && role !== undefined) return { type: 'role', members: subject.split(' or '), role };
   const [, installer] = /^(\S+) has installed a snapshot$/.exec(text) ?? [];
@@ -97,6 +97,7 @@ export function unmetState(
       if (paused.includes(name)) return false;
       const role = standings.get(name)?.role ?? null;
       if (state.role === 'up') return role !== null;
+      if (state.role === 'not leader') return role !== null && role !== 'leader';
       return role === state.role || (role === 'pre-candidate' && state.role === 'candidate');
     };
     const newestTerm = standings.get(newestLeader(standings) ?? '')?.term;

@@ -283,7 +283,7 @@ describe('the election sequences of a search', () => {
     const script = { ...phase.scriptOf(steered[0]?.trial ?? []), seed: 1, cwd: '.' };
     const written = scenarioText({ file: 's.yaml', text, scenario: scenarioOf(text), flags }, script);
     expect(written).toContain('\n      - { names: { a: leader, b: follower, c: voters } }\n');
-    expect(written).toMatch(/\n +do:\n +- \{ fault: partition --only [ab]>[bc] \}\n/);
+    expect(written).toMatch(/\n +do:\n +- \{ fault: partition --only [ac]>[bc] \}\n/);
     expect(parseScenario('s.yaml', written)).toMatchObject({
       value: { expect: { oneLeader: 'per-term', leaderless: [] } },
     });

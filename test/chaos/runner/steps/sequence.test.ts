@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { err, ok } from '../../../../src/base/result.ts';
 import { shareWrites, type WriteOptions } from '../../../../src/chaos/load/chosen-writes.ts';
 import type { MemberClient } from '../../../../src/chaos/runner/clusters/member-requests.ts';
@@ -18,6 +19,8 @@ import { FakeCluster, faultsOf } from '../clusters/fake-cluster.ts';
 interface Behaviour {
   /** Whether each `elect` in turn is won. */
   readonly victories?: readonly boolean[];
+  /** The first `elect` makes this member the leader. */
+  readonly winner?: string;
   readonly failsOver?: boolean;
   /** How long each failover in turn takes. */
   readonly failoversMs?: readonly number[];
@@ -40,6 +43,8 @@ interface Behaviour {
   /** What each link has carried before. */
   readonly sentBefore?: Readonly<Record<string, number>>;
 }
+
+const isElect = (words: string): boolean => words.startsWith('elect');
 
 /** `a` leads, and `b` replaces it after the first cut, by default in 400 ms. They swap at each further failover. */
 async function play(sequence: string, behaviour: Behaviour = {}) {
@@ -66,6 +71,7 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
       });
     const isUndeposed = command.type === 'elect' && stepDownMs !== undefined;
     if (isUndeposed && Number.isFinite(stepDownMs)) clock.after(stepDownMs, () => cluster.elect('b'));
+    if (command.type === 'elect' && behaviour.winner && !log.some(isElect)) cluster.elect(behaviour.winner);
     log.push(words);
     const faults = command.type === 'heal' ? [] : faultsOf(words, cluster.participants, clock.now());
     return ok({
@@ -205,7 +211,7 @@ it.each<[string, Behaviour, number]>([
   ['never steps down, but the sequence does not need that', { keys: 'tries: 6,', stepDownMs: Infinity }, 6],
 ])('spends only the tries that can succeed if the leader %s', async (_, behaviour, tries) => {
   const { log, unpassed } = await play('{ fault: elect b, until: elected }', behaviour);
-  expect(log.filter((words) => words.startsWith('elect'))).toHaveLength(tries);
+  expect(log.filter(isElect)).toHaveLength(tries);
   expect(log.at(-1)).toBe('heal --all');
   expect(unpassed).toMatchObject([{ outcome: 'inconclusive', detail: expect.stringContaining(`in ${tries} tr`) }]);
 });
@@ -296,6 +302,24 @@ it('sends the writes after the unfinished transfer of transfer.yaml to a member 
   const [, writes] = /--ask a.*?(\{ writes:.*?\})/s.exec(file) ?? [];
   const { results } = await play(`{ names: { a: follower } }, ${writes}`);
   expect(results.map(({ detail }) => detail)).toContain('b acknowledged 3 writes');
+});
+
+describe('the two elections of laggard.yaml', () => {
+  const file = readFileSync(new URL('../../../../examples/chaos/elections/laggard.yaml', import.meta.url), 'utf8');
+  const [lines = ''] = /^ +- \{ fault: elect b --voters c.*?elect c .*?$/ms.exec(file) ?? [];
+  const steps = `{ names: { b: follower, c: voters } }, ${JSON.stringify(parse(lines)).slice(1, -1)}`;
+  const faultsAfterElect = (log: readonly string[]) => log.slice(log.findIndex(isElect) + 1);
+
+  it('heal all links at once if the laggard has won, so that it can write, and the try does not pass', async () => {
+    const { log, unpassed } = await play(steps, { keys: 'tries: 1,', victories: [true, true], winner: 'a' });
+    expect(faultsAfterElect(log)).toEqual(['heal --all']);
+    expect(unpassed).toMatchObject([{ outcome: 'inconclusive', detail: expect.stringContaining('a is leader') }]);
+  });
+
+  it('elect the voter if the laggard was refused', async () => {
+    const { log, unpassed } = await play(steps, { keys: 'tries: 1,', victories: [false, true] });
+    expect([faultsAfterElect(log), unpassed]).toEqual([[expect.stringMatching(/^elect c /), 'heal --all'], []]);
+  });
 });
 
 describe.each(['writes: 3, until: acknowledged', 'reads: all, until: served'])('%s at a refusing member', (step) => {
