@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
+import { blameMachine } from '../../../src/chaos/runner/context/stalls.ts';
 import { stateForms, unmetState } from '../../../src/chaos/scenario/member-state.ts';
 import { milestones, pastSnapshot } from '../../../src/chaos/scenario/scenario.ts';
 import { scenarioSchema } from '../../../src/chaos/scenario/schema.ts';
@@ -49,6 +50,11 @@ it('every test that a sabotage names exists', () => {
     (row) => row.type === 'test' && !textOf(row.file).includes(`'${row.title}`),
   );
   expect(missing).toEqual([]);
+});
+
+it('a stall or the default timeout satisfies no sabotage', () => {
+  const { detail } = blameMachine({ outcome: 'failed', detail: 'not reached: no answer within 2 s' }, 2_000);
+  expect(Object.entries(sabotages).filter(([, row]) => 'reason' in row && row.reason.test(detail))).toEqual([]);
 });
 
 it('a member in an earlier term is not in the term of the leader', () => {

@@ -1,19 +1,20 @@
 /**
  * For each step, wait, probe and expectation, the test in which its cause is taken away. `sabotages.test.ts` compares
- * the keys with the schema, and `test/e2e/chaos/sabotages.slow.test.ts` runs the rows that name no other test.
+ * the keys with the schema. `sabotaged-checks.test.ts` runs the rows of the stack `simulated`, and
+ * `test/e2e/chaos/sabotages.slow.test.ts` those of the real stacks.
  */
 
 /**
- * The state of a run with three members. `a` names the first leader, and `b` and `c` its followers.
- * - `isolated`: `c` is cut off, and has missed three writes. The application responds with `{"ok":false}`.
+ * The state of a run. The real ones have three members: `a` names the first leader, and `b` and `c` its followers.
+ * - `isolated`: `c` is cut off, and has missed three writes. The ready check of the process `mute` fails.
  * - `leaderless`: `a` is paused, and `b` is killed.
+ * - `simulated`: an application on a virtual clock responds with `{"ok":false}`. The process `mute` never listens.
  */
-export type Stack = 'isolated' | 'leaderless';
+export type Stack = 'isolated' | 'leaderless' | 'simulated';
 
 export type Sabotage =
   /** A step or probe, in YAML, that must not pass without a warning. Its detail or that warning must match `reason`. */
-  | { readonly type: 'step'; readonly yaml: string; readonly reason: RegExp; readonly stack: Stack }
-  | { readonly type: 'probe'; readonly yaml: string; readonly reason: RegExp }
+  | { readonly type: 'step' | 'probe'; readonly yaml: string; readonly reason: RegExp; readonly stack: Stack }
   /** A key of the top-level `expect`, in the stack `leaderless`. `reason` also matches the name of the check. */
   | { readonly type: 'expect'; readonly yaml: string; readonly reason: RegExp }
   /** Another test, by its file below `test` and its title. */
@@ -26,22 +27,28 @@ const step = (yaml: string, reason: RegExp, stack: Stack = 'isolated'): Sabotage
   stack,
 });
 const wait = (state: string, reason: RegExp, stack?: Stack) => step(`wait: ${state}, within: 500ms`, reason, stack);
-const stepExpect = (yaml: string, reason: RegExp) => step(`wait: 1ms, expect: { ${yaml} }`, reason);
-const probe = (yaml: string, reason: RegExp): Sabotage => ({ type: 'probe', yaml, reason });
+const stepExpect = (yaml: string, reason: RegExp, stack?: Stack) =>
+  step(`wait: 1ms, expect: { ${yaml} }`, reason, stack);
+const probe = (yaml: string, reason: RegExp, stack: Stack = 'isolated'): Sabotage => ({
+  type: 'probe',
+  yaml,
+  reason,
+  stack,
+});
 const final = (yaml: string, reason: RegExp): Sabotage => ({ type: 'expect', yaml, reason });
 const test = (file: string, title: string): Sabotage => ({ type: 'test', file: `${file}.test.ts`, title });
 
-/** Probes and expectations share these keys. The process `mute` never listens. */
+/** Probes and expectations share these keys. */
 const checks = {
-  http: ['http: "http://127.0.0.1:$CLUSTERCTL_PORT_MUTE/"', /refused/i],
-  status: ['http: /, status: 204', /200/],
-  contains: ['http: /, contains: welcome', /welcome/],
-  json: ['http: /, json: { ok: true }', /false/],
-  port: ['port: $CLUSTERCTL_PORT_MUTE', /refused|listen/i],
-  tcp: ['tcp: $CLUSTERCTL_PORT_MUTE', /refused|listen/i],
+  http: ['http: "http://127.0.0.1:$CLUSTERCTL_PORT_MUTE/"', /connection refused/],
+  status: ['http: /, status: 204', /answers (with )?200/],
+  contains: ['http: /, contains: welcome', /answers without "welcome"/],
+  json: ['http: /, json: { ok: true }', /false at ok, expected true/],
+  port: ['port: $CLUSTERCTL_PORT_MUTE', /connection refused/],
+  tcp: ['tcp: $CLUSTERCTL_PORT_MUTE', /connection refused/],
   exec: ['exec: exit 4', /code 4/],
   command: ['command: exit 5', /code 5/],
-  timeout: ['http: /hang, timeout: 100ms', /within 0.1 s/],
+  timeout: ['http: /hang, timeout: 100ms', /no answer within 0\.1 s/],
 } as const;
 
 /** The isolated member lags at once, and fails its ready check a little later. */
@@ -55,8 +62,8 @@ const real = 'e2e/chaos/sabotages.slow';
 export const sabotages: Readonly<Record<string, Sabotage>> = {
   ...Object.fromEntries(
     Object.entries(checks).flatMap(([key, [yaml, reason]]) => [
-      [`probe.${key}`, probe(yaml, reason)],
-      [`expect.${key}`, stepExpect(yaml, reason)],
+      [`probe.${key}`, probe(yaml, reason, 'simulated')],
+      [`expect.${key}`, stepExpect(yaml, reason, 'simulated')],
     ]),
   ),
 
@@ -69,19 +76,19 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
     'delays the first fault for a bounded time while the use has %j',
   ),
 
-  'step.fault': step('fault: pause b', /etcd\d/, 'leaderless'),
+  'step.fault': step('fault: pause b', /etcd\d is not running/, 'leaderless'),
   'step.run': step('run: exit 3', /code 3/),
   'step.etcdctl': step('etcdctl: version > /dev/null && exit 6', /code 6/),
-  'step.within': step('run: sleep 1000, within: 100ms', /not done within/),
+  'step.within': step('run: sleep 1000, within: 100ms', /not done within 100 ms/),
   'step.do': step('do: [{ run: exit 7 }]', /code 7/),
   'step.random': step('random: [{ run: exit 8 }]', /code 8/),
   'step.parallel': step('parallel: [{ wait: 1ms }, { run: exit 9 }]', /code 9/),
   'step.sequence': missedState,
-  'step.names': step('names: { x: leader }, within: 500ms', /lead/, 'leaderless'),
+  'step.names': step('names: { x: leader }, within: 500ms', /no leader is left for x/, 'leaderless'),
   'step.writes': step('writes: 3, to: b', /acknowledged 0 of 3|is down/, 'leaderless'),
   'step.writes=past-snapshot': step(
     'writes: past-snapshot, until: acknowledged, within: 500ms',
-    /not reached/,
+    /no other member is running/,
     'leaderless',
   ),
   'step.reads=last': step('reads: last, to: b', /is down/, 'leaderless'),
@@ -91,8 +98,8 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'step.until=appended': step('writes: 1, to: c, until: appended', /is (follower|(pre-)?candidate)/),
   'step.until=elected': missedState,
   'step.until=failover': test(failovers, 'of %s, a leader that is not replaced makes expect.failover %s'),
-  'step.on=leader': step('run: exit 0, on: leader', /lead/, 'leaderless'),
-  'step.on=majority': step('run: exit 0, on: majority', /majority|lead/, 'leaderless'),
+  'step.on=leader': step('run: exit 0, on: leader', /no quorum with a leader/, 'leaderless'),
+  'step.on=majority': step('run: exit 0, on: majority', /no quorum with a leader/, 'leaderless'),
   'step.on=minority': step('etcdctl: put k v --command-timeout=500ms, on: minority', /deadline|leader/),
   'step.idle': test('chaos/runner/probes/fairness', 'is not excused after an idle period'),
   'step.action': test('chaos/verdict/runs', 'with the variant %s: %s is %s'),
@@ -108,6 +115,7 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'step.wait=A is leader': wait('a is leader', /is paused/, 'leaderless'),
   'step.wait=A is candidate': wait('b is candidate', /is follower/),
   'step.wait=A is follower': wait('b is follower', /no role/, 'leaderless'),
+  'step.wait=A is not leader': wait('a is not leader', /is leader in term/),
   'step.wait=A is up': wait('a is up', /is paused/, 'leaderless'),
   'step.wait=A is in the term of B': test(
     'chaos/scenario/sabotages',
@@ -125,15 +133,22 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'probe.ready': probe('ready: mute', /code 1/),
   'probe.never': probe('never: panic', /mute printed/),
   'probe.in': probe('never: panic, in: dormant', /start the process/),
-  'probe.invariant': probe('exec: test -e audited || ! touch audited, invariant: true, outage: 1h', /code 1/),
-  'probe.outage': probe('http: /, status: 204, outage: 100ms', /200/),
-  'probe.good': probe('http: /flaky, good: 99%', /99/),
-  'probe.latency': probe('http: /slow, latency: 10ms', /10 ms/),
+  'probe.invariant': probe(
+    'exec: test -e audited || ! touch audited, invariant: true, outage: 1h',
+    /answers were wrong.*code 1/,
+  ),
+  'probe.outage': probe('http: /, status: 204, outage: 100ms', /down .*answers 200/, 'simulated'),
+  'probe.good': probe('http: /flaky, good: 99%', /less than 99%/, 'simulated'),
+  'probe.latency': probe('http: /slow, latency: 100ms', /took 5\d\d ms, more than 100 ms/, 'simulated'),
   'probe.needs': test('chaos/runner/probes/fairness', '{ %s } is excused by %s: %s'),
 
-  'expect.majority=accepts': step('wait: 1ms, expect: { majority: accepts }', /expected majority/, 'leaderless'),
+  'expect.majority=accepts': stepExpect(
+    'majority: accepts',
+    /expected majority accepts: .* accepts no writes/,
+    'leaderless',
+  ),
   'expect.majority=refuses': test('chaos/runner/expect/answers', 'of a refusal fails for a healthy majority'),
-  'expect.minority=accepts': stepExpect('minority: accepts', /expected minority/),
+  'expect.minority=accepts': stepExpect('minority: accepts', /expected minority accepts: .* accepts no writes/),
   'expect.minority=refuses': test(
     'chaos/runner/expect/answers',
     'is undecided for a minority if a fault drops only some message types',
@@ -160,6 +175,13 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
     'commands that do nothing, fail or hang give no green verdict',
   ),
 };
+
+/** Returns the steps or the probes that run in a stack. */
+export function rowsOf(type: 'step' | 'probe', stack: Stack) {
+  return Object.entries(sabotages).flatMap(([key, row]) =>
+    'stack' in row && row.type === type && row.stack === stack ? { key, ...row } : [],
+  );
+}
 
 /** The keys that assert nothing themselves: they hold other keys, or configure them. */
 export const settings = {

@@ -2,27 +2,22 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
-import { sabotages } from '../../chaos/scenario/sabotages.ts';
+import { rowsOf, sabotages } from '../../chaos/scenario/sabotages.ts';
 import { chaosProject } from './project.ts';
 
 const rows = Object.entries(sabotages).map(([key, row]) => ({ key, ...row }));
 const clusterctl = join(import.meta.dirname, '../../../bin/clusterctl');
-
-const application = `let count = 0;
-require('node:http').createServer(({ url }, response) => {
-  if (url === '/flaky' && count++ % 2) response.statusCode = 500;
-  if (url !== '/hang') setTimeout(() => response.end('{"ok":false}'), url === '/slow' ? 500 : 0);
-}).listen(process.env.PORT, 'localhost');`;
 
 /** A long election timeout keeps the first leader on a busy machine. */
 const steady = 'members: 3, fsync: false, flags: { election-timeout: 5000 }';
 const names = '{ names: { a: leader, b: follower, c: follower } }';
 const stacks = {
   isolated: `cluster: { ${steady}, procfile: Procfile }
-run: { command: node app.cjs, ready: port }
 settle: 0s
 load: { puts: 5/s, gets: 5/s }
-probes: { ${rows.flatMap((row) => (row.type === 'probe' ? `${row.key}: { ${row.yaml} }` : [])).join(', ')} }
+probes: { ${rowsOf('probe', 'isolated')
+    .map(({ key, yaml }) => `${key}: { ${yaml} }`)
+    .join(', ')} }
 steps:
   - do: [${names}, { run: touch broken }, { fault: partition --isolate c }, { writes: 3, until: acknowledged }]`,
   leaderless: `cluster: { ${steady} }
@@ -32,19 +27,13 @@ steps:
   - do: [${names}, { writes: 1, until: acknowledged }, { fault: kill b }, { fault: pause a }]`,
 };
 
-/** A stall of the machine makes a row inconclusive, or lets its first attempt time out. Neither is a pass. */
-function orStalled({ source, flags }: RegExp): RegExp {
-  return new RegExp(`${source}|stood still|no answer within`, flags);
-}
-
 describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
   it.for(['isolated', 'leaderless'] as const)('passes no row of the stack %s', async (stack, context) => {
-    const branches = rows.filter((row) => row.type === 'step').filter((row) => row.stack === stack);
+    const branches = rowsOf('step', stack);
     const head = [...stacks[stack].split('\n'), '  - parallel:'];
     const { chaos, read } = chaosProject(context, {
       's.yaml': [...head, ...branches.map(({ yaml }) => `      - { ${yaml} }`)].join('\n'),
       ...(stack === 'isolated' && {
-        'app.cjs': application,
         Procfile: 'etcd: etcd\nmute: echo panic; exec sleep 1000\ndormant: exec sleep 1000\n',
         'clusterctl.yaml': 'processes: { mute: { ready: { exec: test ! -e broken } }, dormant: { autostart: false } }',
       }),
@@ -56,18 +45,15 @@ describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
       const line = head.length + index + 1;
       const result = steps.find((step) => step.line === line && step.outcome !== 'passed');
       const warning = warnings.find((text) => text.startsWith(`s.yaml:${line}:`));
-      context.expect.soft(result?.detail ?? warning ?? 'passed', key).toMatch(orStalled(reason));
+      context.expect.soft(result?.detail ?? warning ?? 'passed', key).toMatch(reason);
     }
 
     const unpassed = checks.filter(({ outcome }) => outcome !== 'passed');
-    for (const row of rows) {
-      if (row.type === 'probe' && stack === 'isolated')
-        context.expect
-          .soft(unpassed.find(({ subject }) => subject === row.key)?.detail ?? 'passed', row.key)
-          .toMatch(orStalled(row.reason));
+    for (const { key, reason } of rowsOf('probe', stack))
+      context.expect.soft(unpassed.find(({ subject }) => subject === key)?.detail ?? 'passed', key).toMatch(reason);
+    for (const row of rows)
       if (row.type === 'expect' && stack === 'leaderless')
         context.expect.soft(unpassed.map(({ name }) => name).join(), row.key).toMatch(row.reason);
-    }
   });
 
   it('steps that pass without their cause get a warning in the run and its reports', async (context) => {
