@@ -9,6 +9,8 @@ import { isFull } from './test/support/sweep.ts';
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));
 const runsSlow = isFull || areFilesNamed;
 const slowFiles = runsSlow ? [] : ['**/*.slow.test.ts'];
+const runsDeep = process.argv.some((word) => !word.startsWith('-') && word.includes('.deep.'));
+const deepFiles = runsDeep ? [] : ['**/*.deep.test.ts'];
 /** Vitest ignores the flag --exclude in a project that has the key `exclude`. */
 const excludedByFlag = process.argv.flatMap((word) => /^--exclude=(.+)/.exec(word)?.[1] ?? []);
 const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run, .ci/deep)';
@@ -43,6 +45,13 @@ const common = {
 };
 /** These projects run dist/, which is rebuilt if a source is newer. */
 const onPrograms = { ...common, globalSetup: ['test/support/runner/built.ts'] };
+const endToEnd = {
+  ...onPrograms,
+  env: offlineEnv,
+  isolate: false,
+  // Each concurrent test runs a whole stack. Twenty at once starve members past their election timeouts.
+  maxConcurrency: 2,
+};
 
 export default defineConfig({
   test: {
@@ -87,14 +96,21 @@ export default defineConfig({
       {
         // The built programs, with only what this repository holds.
         test: {
-          ...onPrograms,
+          ...endToEnd,
           name: 'e2e',
           include: ['test/e2e/**/*.test.ts'],
-          exclude: [...slowFiles, ...excludedByFlag],
-          env: offlineEnv,
-          isolate: false,
-          // Each concurrent test runs a whole stack. Twenty at once starve members past their election timeouts.
-          maxConcurrency: 2,
+          exclude: ['test/e2e/chaos/**', ...slowFiles, ...excludedByFlag],
+        },
+      },
+      {
+        // Verdicts from real processes in real time, which a busy machine makes inconclusive. They run after the other projects.
+        test: {
+          ...endToEnd,
+          name: 'chaos',
+          include: ['test/e2e/chaos/**/*.test.ts'],
+          exclude: [...slowFiles, ...deepFiles, ...excludedByFlag],
+          maxWorkers: Math.max(2, Math.floor(availableParallelism() / 2)),
+          sequence: { groupOrder: 2 },
         },
       },
       {

@@ -75,11 +75,10 @@ function appendFailure(
   errors: readonly SerializedError[],
   tests: readonly TestCase[],
 ): void {
-  const titles = tests.map(({ fullName }) => fullName).join('\n');
   const hasVerdict = tests.some((test) => test.meta().hasVerdict);
   const texts = errors.map(textsOf);
   const [problem = null] = texts.flatMap(
-    (parts) => retryProblem({ file, name: titles, message: parts.join('\n'), hasVerdict }) ?? [],
+    (parts) => retryProblem({ file, message: parts.join('\n'), hasVerdict }) ?? [],
   );
   append({ state: 'failed', file, name, message: texts.flat().map(inBrief).join('\n'), retryProblem: problem });
 }

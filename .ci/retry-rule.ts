@@ -1,36 +1,44 @@
 /**
- * Decides which failures CI retries: only those that are listed here as depending on time. A wrong verdict or a safety
- * violation may need a rare interleaving, so a pass at the second try disproves nothing.
+ * Decides which failures CI retries. The folder of a test decides; what the failure shows can only veto. A wrong verdict
+ * or a safety violation may need a rare interleaving, so a pass at the second try disproves nothing.
  */
+import { dirname } from 'node:path';
+
 export interface Failure {
   /** Relative to the repository. */
   readonly file: string;
-  /** The titles of the test and its suites. */
-  readonly name: string;
   /** The whole message of one error, with its causes and diffs. */
   readonly message: string;
   /** Whether a command that gives a verdict, such as `chaos run`, was seen to start during the test. */
   readonly hasVerdict?: boolean;
 }
 
-/** The beginnings of the paths of tests that wait for real processes, sockets or timers. */
-const timedTests = [
-  'test/interop/',
-  'test/engines/',
-  'test/package.',
-  ...['base', 'cli', 'etcd/client', 'faults', 'library', 'run', 'supervisor', 'ui'].map((name) => `test/${name}/`),
-  ...['admin', 'discovery', 'gateway', 'grpc', 'http2', 'peer', 'proxy', 'tls'].map((name) => `test/server/${name}/`),
-  ...['base', 'cli', 'etcd', 'faults', 'library', 'run', 'server', 'supervisor', 'ui'].map(
-    (name) => `test/e2e/${name}/`,
-  ),
-  ...['ci-steps', 'fault-links', 'http2-streams', 'tour'].map((name) => `test/long/${name}.`),
-  ...['alerts', 'export-engines', 'proxies', 'real-firewall', 'scale', 'supervisor-flood', 'watch-many'].map(
-    (name) => `test/long/${name}.deep.`,
-  ),
-];
+/**
+ * Which failures of the tests in a folder are retried:
+ * - `any`: the tests wait for real processes, sockets or timers.
+ * - `timed`: only the `timedFailures`.
+ * - `none`: the tests check safety. A lost write can look like any error there, including a timeout.
+ */
+type Retried = 'any' | 'timed' | 'none';
 
-/** The files among `timedTests` whose subject is verdicts, or which get verdicts in scripts that `hasVerdict` misses. */
-const verdictTests = ['test/e2e/cli/action.', 'test/e2e/cli/manual.', 'test/engines/search.', 'test/interop/chaos.'];
+const below = (parent: string, names: readonly string[], retried: Retried) =>
+  names.map((name) => [`${parent}/${name}`, retried] as const);
+
+/** A folder without an entry inherits that of its parent. */
+const retriedByFolder = new Map<string, Retried>([
+  ['.', 'timed'],
+  ...below(
+    'test',
+    ['base', 'cli', 'engines', 'etcd/client', 'faults', 'interop', 'library', 'run', 'supervisor', 'ui'],
+    'any',
+  ),
+  ...below('test/server', ['admin', 'discovery', 'gateway', 'grpc', 'http2', 'peer', 'proxy', 'tls'], 'any'),
+  ...below('test/e2e', ['base', 'cli', 'etcd', 'faults', 'library', 'run', 'server', 'supervisor', 'ui'], 'any'),
+  ['test/interop/chaos', 'timed'],
+  ...below('test', ['e2e/safety', 'engines/safety', 'interop/safety', 'long/safety'], 'none'),
+  ...below('test', ['chaos/history', 'faults/disk', 'faults/proxy', 'simulator'], 'none'),
+  ...below('test/server', ['apply', 'concurrency', 'lease', 'member', 'mvcc', 'raft', 'storage', 'watch'], 'none'),
+]);
 
 /** Failures that a busy machine causes, and with which a test has got no verdict. */
 const timedFailures = [
@@ -42,13 +50,8 @@ const timedFailures = [
   /^- +"outcome": "passed",\n\+ +"outcome": "inconclusive",/m,
 ];
 
-// The remaining patterns only refuse retries that the lists above would allow.
+// The remaining patterns only refuse retries that a folder would allow.
 
-/** Tests whose subject is safety. A lost write can look like any error there, including a timeout. */
-const safetyFile =
-  /^test\/(?:simulator|chaos\/history|server\/(?:raft|member|apply|storage|mvcc|watch|lease|concurrency))\/|\/(?:durability|safety|lease-partition|snapshot-crash|forced-commits|power-loss|fuzz|kv-random|raft-oracle)\.[^/]*$/;
-const safetyTitle =
-  /acknowledge|durable|\bloses? no|never loses|\bno .{0,20}\blost\b|\bstale\b|lineari[sz]ab|two holders|\bseeds? \d/i;
 const violations = [
   // A failed check of a history: in the output of a scenario, or first in an error of the library.
   /(?:^|failed +|✗ +)(?:lost (?:writes|values|elements)|stale reads|one holder|(?:linear|serial)izability|watches|leases|locks|hashes|one leader)\b/m,
@@ -62,13 +65,17 @@ const violations = [
 const wrongOutcome = /(?:^|: )expected (?:\[ )?'(?:passed|failed)'|^\+ +(?:"outcome": )?"(?:passed|failed)",?$/m;
 
 /** Returns why a failure must not be retried, or null if it may be. */
-export function retryProblem({ file, name, message, hasVerdict = false }: Failure): string | null {
+export function retryProblem({ file, message, hasVerdict = false }: Failure): string | null {
+  const retried = retriedIn(dirname(file));
   if (violations.some((pattern) => pattern.test(message))) return 'it reports a safety violation or a failed seed';
-  if (safetyFile.test(file) || safetyTitle.test(name)) return 'the test checks safety';
+  if (retried === 'none') return 'the tests of its folder check safety';
   if (wrongOutcome.test(message)) return 'it reports a wrong verdict';
   if (timedFailures.some((pattern) => pattern.test(message))) return null;
 
-  const isAmong = (beginnings: readonly string[]) => beginnings.some((beginning) => file.startsWith(beginning));
-  if (hasVerdict || isAmong(verdictTests)) return 'it may be a wrong verdict';
-  return isAmong(timedTests) ? null : '.ci/retry-rule.ts does not list it as depending on time';
+  if (hasVerdict) return 'it may be a wrong verdict';
+  return retried === 'any' ? null : '.ci/retry-rule.ts does not list its folder as depending on time';
+}
+
+function retriedIn(folder: string): Retried {
+  return retriedByFolder.get(folder) ?? retriedIn(dirname(folder));
 }

@@ -5,44 +5,52 @@ const [member, chaos] = ['test/e2e/server/cluster.test.ts', 'test/e2e/chaos/run.
 const timeout = 'Test timed out in 120000ms.';
 
 it.each([
-  [member, 'keeps every acknowledged write', "expected undefined to be 'x'"],
-  [member, 'restarts', 'linearizability: no order explains the responses'],
-  [member, 'restarts', '+   "key-1: 3 was read, 4 was acknowledged",'],
-  [chaos, 'passes', '  failed  lost writes: the key "a"\n: expected 1 to be +0'],
-  [member, 'restarts', 'Property failed after 3 tests'],
-  [member, 'restarts (seed 7)', 'expected 1 to be 2'],
-  [member, 'restarts', 'lost write: k'],
-  [member, 'restarts', 'stale read of k'],
-  [member, 'restarts', 'failed seed 42'],
-  ['test/server/member/consensus/driver.test.ts', 'votes once', 'expected 2 to be 1'],
-  [chaos, 'finds a crash', 'promise resolved "undefined" instead of rejecting'],
-  [chaos, 'finds a crash', '-   "ok": false,\n+   "ok": true,'],
-  ['test/long/durability.test.ts', 'restarts', timeout],
-  [chaos, 'finds a crash', 'expected +0 to be 1'],
-  [chaos, 'finds a crash', 'all of the\noutput: expected +0 to be 3'],
-  [chaos, 'finds a crash', '-   "outcome": "failed",\n+   "outcome": "passed",'],
-  [chaos, 'finds a crash', '-   "exitCode": 1,\n+   "exitCode": 0,'],
-  [chaos, 'passes', 'expected 1 to be +0'],
-  [chaos, 'finds a crash', 'expected 3 to be 1'],
-  [chaos, 'finds a crash', 'expected [] to have a length of 1'],
-  ['test/long/elections.test.ts', 'finds a planted bug', 'passed\n: expected +0 to be 1'],
-  ['test/long/sequences.deep.test.ts', 'finds a planted bug', 'passed\n: expected +0 to be 1'],
-  ['test/long/elections.test.ts', 'passes', '  failed  one leader: a and b both led term 4\n: expected 1 to be +0'],
-  ['test/interop/chaos.test.ts', 'passes', 'expected 1 to be +0'],
-  ['test/e2e/library/library.slow.test.ts', 'checks a load', "expected 'passed' to be 'failed'"],
-  ['test/long/not-listed.test.ts', 'works', 'expected 1 to be 2'],
-])('refuses a retry of %s > %s after %j', (file, name, message) => {
-  expect(retryProblem({ file, name, message })).not.toBeNull();
+  ['test/e2e/safety/cluster.test.ts', "expected undefined to be 'x'"],
+  [member, 'linearizability: no order explains the responses'],
+  [member, '+   "key-1: 3 was read, 4 was acknowledged",'],
+  [chaos, '  failed  lost writes: the key "a"\n: expected 1 to be +0'],
+  [member, 'Property failed after 3 tests'],
+  ['test/faults/disk/tracer.slow.test.ts', 'expected 1 to be 2'],
+  [member, 'lost write: k'],
+  [member, 'stale read of k'],
+  [member, 'failed seed 42'],
+  ['test/server/member/consensus/driver.test.ts', 'expected 2 to be 1'],
+  [chaos, 'promise resolved "undefined" instead of rejecting'],
+  [chaos, '-   "ok": false,\n+   "ok": true,'],
+  ['test/long/safety/durability.test.ts', timeout],
+  [chaos, 'expected +0 to be 1'],
+  [chaos, 'all of the\noutput: expected +0 to be 3'],
+  [chaos, '-   "outcome": "failed",\n+   "outcome": "passed",'],
+  [chaos, '-   "exitCode": 1,\n+   "exitCode": 0,'],
+  [chaos, 'expected 1 to be +0'],
+  [chaos, 'expected 3 to be 1'],
+  [chaos, 'expected [] to have a length of 1'],
+  ['test/e2e/chaos/elections.slow.test.ts', 'passed\n: expected +0 to be 1'],
+  ['test/long/sequences.deep.test.ts', 'passed\n: expected +0 to be 1'],
+  ['test/e2e/chaos/elections.slow.test.ts', '  failed  one leader: a and b both led term 4\n: expected 1 to be +0'],
+  ['test/interop/chaos/examples.test.ts', 'expected 1 to be +0'],
+  ['test/e2e/library/library.slow.test.ts', "expected 'passed' to be 'failed'"],
+  ['test/e2e/safety/cluster.test.ts', timeout],
+  ['test/interop/safety/kv-random.test.ts', timeout],
+  ['test/engines/safety/compose.deep.test.ts', timeout],
+  ['test/e2e/chaos/github-action.test.ts', 'expected 1 to be +0'],
+  ['test/long/not-listed.test.ts', 'expected 1 to be 2'],
+])('refuses a retry of %s after %j', (file, message) => {
+  expect(retryProblem({ file, message })).not.toBeNull();
 });
 
 it.each([
-  [member, 'restarts', timeout],
-  [member, 'restarts', 'listen EADDRINUSE'],
-  [chaos, 'passes', '  passed  lost writes\n  passed  stale reads\n: expected 3 to be +0'],
-  [chaos, 'passes', '-   "outcome": "passed",\n+   "outcome": "inconclusive",'],
-  [chaos, 'passes', timeout],
-  ['test/interop/watch.test.ts', 'reports progress', 'expected 1 to be 2'],
-  ['test/e2e/ui/dashboard.test.ts', 'shows the leader', 'expected 1 to be 2'],
-])('allows a retry of %s > %s after %j', (file, name, message) => {
-  expect(retryProblem({ file, name, message })).toBeNull();
+  [member, timeout],
+  [member, 'listen EADDRINUSE'],
+  [chaos, '  passed  lost writes\n  passed  stale reads\n: expected 3 to be +0'],
+  [chaos, '-   "outcome": "passed",\n+   "outcome": "inconclusive",'],
+  [chaos, timeout],
+  ['test/interop/watch.test.ts', 'expected 1 to be 2'],
+  ['test/e2e/ui/dashboard.test.ts', 'expected 1 to be 2'],
+])('allows a retry of %s after %j', (file, message) => {
+  expect(retryProblem({ file, message })).toBeNull();
+});
+
+it('refuses a retry of a test that has got a verdict, in any folder', () => {
+  expect(retryProblem({ file: member, message: 'expected 1 to be +0', hasVerdict: true })).not.toBeNull();
 });

@@ -17,6 +17,7 @@ jobs:
           - { steps: test, shard: 1/3 }
           - { steps: test, shard: 2/3 }
           - { steps: test, shard: 3/3 }
+          - { steps: chaos }
           - { steps: newcomer macos }
           - { steps: interop long }
           - { steps: conformance online }

@@ -1,11 +1,11 @@
-/** The ready-made scenarios, except for those that `test/interop/chaos.test.ts` runs on the same members. */
+/** The ready-made scenarios, except for those that `test/interop/chaos/examples.test.ts` runs on the same members. */
 import { describe, it } from 'vitest';
 import { bundledExamples, examples, frequentExamples, passes } from '../support/chaos-examples.ts';
 import { debianEtcd, realProgram } from '../support/real-etcd.ts';
 
 const others = examples.filter((name) => !frequentExamples.includes(name));
 
-it.each(others)('%s passes on bundled members', (name) => passes(name, 'bundled'));
+it.each(examples)('%s passes on bundled members', (name) => passes(name, 'bundled'));
 
 describe.each([
   ['3.7.4 (needs REAL_ETCD_DIR, built with BUILD_NEXT=1)', realProgram('etcd-next'), examples],

@@ -26,9 +26,9 @@ let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'clusterctl-ci-'));
   cpSync(join(root, '.ci'), join(folder, '.ci'), { recursive: true });
-  // Lists all files as depending on time.
+  // Lists the top folder as depending on time.
   const rule = join(folder, '.ci/retry-rule.ts');
-  writeFileSync(rule, readFileSync(rule, 'utf8').replace('timedTests = [', "$&'',"));
+  writeFileSync(rule, readFileSync(rule, 'utf8').replace("['.', 'timed']", "['.', 'any']"));
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -116,20 +116,23 @@ it('fails for a file that fails twice, and repeats only the failed files and gat
 it.each([
   [
     'a hook of a safety test',
-    `beforeAll(() => { if (isFirst) throw new Error('x'); }); it('loses no write', () => {});`,
+    'test/e2e/safety',
+    `beforeAll(() => { if (isFirst) throw new Error('x'); }); it('a', () => {});`,
   ],
   [
     'an unhandled error of a safety test',
-    `it('loses no write', async () => { if (isFirst) Promise.reject(new Error('x')); await new Promise(setImmediate); });`,
+    'test/e2e/safety',
+    `it('a', async () => { if (isFirst) Promise.reject(new Error('x')); await new Promise(setImmediate); });`,
   ],
   [
     'a violation in a cause',
+    '.',
     `it('a', () => { if (isFirst) throw new Error('x', { cause: new Error('stale read') }); });`,
   ],
-  ['a test that its retry omits', `it('a', () => {}); if (isFirst) it('b', () => { throw new Error('x'); });`],
-])('stays red after a single failure of %s', async (_, test) => {
+  ['a test that its retry omits', '.', `it('a', () => {}); if (isFirst) it('b', () => { throw new Error('x'); });`],
+])('stays red after a single failure of %s', async (_, parent, test) => {
   const prelude = `import fs from 'node:fs'; const isFirst = !fs.existsSync('ran'); fs.writeFileSync('ran', '');`;
-  const { exitCode, lines } = await run(`suite 5 '' ${vitest}`, { 'a.test.js': prelude + test });
+  const { exitCode, lines } = await run(`suite 5 '' ${vitest}`, { [`${parent}/a.test.js`]: prelude + test });
   expect([exitCode, lines]).toEqual([1, expect.arrayContaining(['    x'])]);
 });
 
@@ -364,7 +367,7 @@ it('leaves out the suites of the member whose inputs have not changed since the 
 });
 
 it('leaves out a file of each project with --exclude', async () => {
-  const excluded = ['simulator/run', 'e2e/server/cluster', 'interop/tls', 'long/fuzz'].map(
+  const excluded = ['simulator/run', 'e2e/safety/cluster', 'e2e/chaos/trial', 'interop/tls', 'long/safety/fuzz'].map(
     (name) => `test/${name}.test.ts`,
   );
   const flags = excluded.map((file) => `--exclude=${file}`);

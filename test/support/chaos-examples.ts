@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 export const examples = readdirSync(`${root}/examples/chaos`).flatMap((file) =>
   file.endsWith('.yaml') ? [file.slice(0, -'.yaml'.length)] : [],
 );
-/** CI runs these on every change, and the others with the long tests. */
+/** CI runs these with real etcd on every change, and the others with the long tests. */
 export const frequentExamples = ['leader-loss', 'partition-majority', 'torn-wal'];
 /** Their faults are within the member. */
 export const bundledExamples = ['clock-jump', 'full-disk', 'slow-disk', 'upgrade'];

@@ -1,6 +1,8 @@
 /** Runs `etcd gateway` and `etcd grpc-proxy` until the end of a test. */
+
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
+import { clientOf } from './clusters.ts';
 import { bundledEtcd } from './member.ts';
 import { freePorts } from './ports.ts';
 import { until } from './until.ts';
@@ -45,4 +47,25 @@ export async function startProxy(
   await until(() => isReady() || child.exitCode !== null, { what: () => `a proxy\n${log}` });
   if (!isReady()) throw new Error(`the proxy has ended\n${log}`);
   return { endpoint: `http://${address}`, log: () => log };
+}
+
+export async function page({ endpoint }: TestProxy, path: string): Promise<string> {
+  return (await fetch(endpoint + path)).text();
+}
+
+/** Watches the key `k`, and resolves to the growing list of what the watch is told. */
+export async function watching(proxy: TestProxy, metadata: Record<string, string> = {}): Promise<string[]> {
+  const told: string[] = [];
+  const stream = clientOf(proxy).stream('etcdserverpb.Watch/Watch', metadata);
+  stream.on('error', ({ message }) => told.push(message));
+  stream.on(
+    'data',
+    (answer: { created: boolean; cancel_reason: string; events: { kv: { key: Buffer; mod_revision: string } }[] }) => {
+      if (answer.created) told.push(answer.cancel_reason || 'created');
+      told.push(...answer.events.map(({ kv }) => `${kv.key}@${kv.mod_revision}`));
+    },
+  );
+  stream.write({ create_request: { key: Buffer.from('k') } });
+  await until(() => told.length > 0);
+  return told;
 }

@@ -1,24 +1,17 @@
-/** Pages whose examples need other packages run in test/install/run.sh and test/interop/client-guides.test.ts. */
+/**
+ * Pages whose examples get a verdict run in test/e2e/chaos, and those that need other packages in test/install/run.sh and
+ * test/interop/client-guides.test.ts.
+ */
 import { it } from 'vitest';
 import { runPage } from '../../manual/run-page.ts';
 import { isFull } from '../../support/sweep.ts';
 
 const quick = ['guides/goreman'];
 const slow = [
-  ...['chaos', 'first-cluster', 'first-project', 'init', 'scripts'].map((name) => `guides/${name}`),
-  ...[
-    'chaos-history',
-    'clusters',
-    'dashboard',
-    'etcdctl',
-    'faults',
-    'observing',
-    'recording',
-    'scenarios',
-    'session',
-    'settings',
-  ].map((name) => `reference/${name}`),
-  'spec/chaos-history',
+  ...['first-cluster', 'first-project', 'init', 'scripts'].map((name) => `guides/${name}`),
+  ...['clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording', 'scenarios', 'session', 'settings'].map(
+    (name) => `reference/${name}`,
+  ),
 ];
 const pathOf = (page: string): string => `docs/${page}.md`;
 const pages = [...quick.map(pathOf), ...(isFull ? ['README.md', ...slow.map(pathOf)] : [])];

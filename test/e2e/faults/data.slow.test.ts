@@ -108,39 +108,6 @@ describe('a clock', () => {
   });
 });
 
-describe('a power failure', () => {
-  it('loses what was not synced, and tears the log, but nothing that was acknowledged', async () => {
-    const leader = (await run.leader()) ?? '';
-    const client = new TestClient(run.clientUrl(leader));
-    const acknowledged: string[] = [];
-    let isOver = false;
-    const writing = Promise.all(
-      Array.from({ length: 4 }, async (_, writer) => {
-        for (let count = 0; !isOver; count++) {
-          const key = `power-${writer}-${count}`;
-          if ((await client.put(key, 'x', 5_000)).ok) acknowledged.push(key);
-          else isOver = true;
-        }
-      }),
-    );
-    await run.until('a put is acknowledged', async () => acknowledged.length > 0);
-    const { id } = await run.inject('kill', leader, '--lose-unsynced', '--tear-wal');
-    isOver = true;
-    await writing;
-    client.close();
-    const lost = /\d+ bytes were not synced, and are lost/;
-    await run.until('the log says what was lost', async () => lost.test(run.log(leader)));
-    await run.do('heal', id);
-    await run.until('all agree', () => run.agrees());
-    await run.until('the log tells of the tail', async () => run.log(leader).includes('cut off a torn tail of'));
-    expect(acknowledged.length).toBeGreaterThan(0);
-    const reader = new TestClient(run.clientUrl(leader));
-    for (const key of acknowledged)
-      expect(await reader.get(key), key).toMatchObject({ ok: true, answer: { count: '1' } });
-    reader.close();
-  });
-});
-
 describe('damaged data', () => {
   it.each(['--wal', '--database', '--wipe'])(
     '%s keep the member from running, until they are put back',

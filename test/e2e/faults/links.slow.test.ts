@@ -1,6 +1,5 @@
 /** Faults on the links of a real cluster of three: which links are cut, and how the members react. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TestClient } from '../../support/client.ts';
 import { FaultRun } from '../../support/fault-run.ts';
 import { arriveOn, provesEachLink, survivesLateMessages } from '../../support/link-table.ts';
 
@@ -10,42 +9,11 @@ beforeAll(async () => {
 });
 afterAll(() => run.close());
 
-async function put(name: string, key: string, deadlineMs: number): Promise<boolean> {
-  const client = new TestClient(run.clientUrl(name));
-  const outcome = await client.put(key, 'x', deadlineMs);
-  client.close();
-  return outcome.ok;
-}
-
 describe('each directed link of three members', () => {
   it('is cut alone, as probes on all links show, and healed', () => provesEachLink(run));
 });
 
 describe('a leader that is cut off', () => {
-  it('steps down, a majority elects another, its writes are not acknowledged, and all agree after the heal', async () => {
-    const leader = (await run.leader()) ?? '';
-    const others = run.names.filter((name) => name !== leader);
-    const before = await run.member(leader);
-    const fault = await run.inject('partition', '--isolate', 'leader');
-    expect(fault.targets).toEqual([leader]);
-    expect(fault.links).toHaveLength(4);
-    const refused = [1, 2, 3].map((at) => put(leader, `minority${at}`, 3_000));
-
-    await run.until('the majority has a leader', async () => {
-      const next = await run.leader();
-      return next !== null && others.includes(next);
-    });
-    expect((await run.member((await run.leader()) ?? ''))?.term).toBeGreaterThan(before?.term ?? 0);
-    await run.until('the old leader steps down', async () => (await run.member(leader))?.role !== 'leader');
-    for (const name of others) expect(await put(name, `majority ${name}`, 10_000)).toBe(true);
-    expect(await Promise.all(refused)).toEqual([false, false, false]);
-    expect(await put(leader, 'minority4', 500)).toBe(false);
-
-    await run.do('heal', fault.id);
-    await run.until('all agree', () => run.agrees());
-    expect(await put(leader, 'after', 10_000)).toBe(true);
-  });
-
   it('in one direction: one that is not heard is replaced, and so is one that does not hear', async () => {
     for (const flag of ['--leader-outbound', '--leader-inbound']) {
       const leader = await run.leader();

@@ -1,12 +1,14 @@
 /** The bundled member as users meet it: its processes, signals, and a client that shares no code with it. */
 import { type Cluster, type Member, startCluster } from 'clusterctl';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clientOf, memberOf, scratchFolder, untilLogged } from '../../support/clusters.ts';
 import { TestMember } from '../../support/member.ts';
 import { writeProcfile } from '../../support/procfile.ts';
-import { sweep } from '../../support/sweep.ts';
 import { TestWatch } from '../../support/watch.ts';
-import { hashesOf, WriteLoad } from '../../support/write-load.ts';
+import { hashesOf } from '../../support/write-load.ts';
+
+/** The default timeout of 10 s is too short for a busy machine. */
+const patiently = { within: '60s' } as const;
 
 /** One after the other, the tests use the same cluster. Each leaves all members running. */
 let cluster: Cluster;
@@ -14,19 +16,6 @@ beforeAll(async () => {
   cluster = await startCluster({ recovery: 'fast' });
 });
 afterAll(() => cluster.close());
-
-function newLoad(): WriteLoad {
-  const load = new WriteLoad(cluster.endpoints, 8);
-  onTestFinished(() => load.close());
-  return load;
-}
-
-async function expectNothingLost(load: WriteLoad): Promise<void> {
-  const { endpoints } = cluster;
-  await load.stop();
-  for (const endpoint of endpoints) expect(await load.violations(endpoint)).toEqual([]);
-  expect(new Set(await hashesOf(endpoints)).size).toBe(1);
-}
 
 async function roles(): Promise<{ readonly leader: Member; readonly followers: readonly Member[] }> {
   const leader = await cluster.leader();
@@ -38,43 +27,6 @@ describe('a cluster of bundled members', () => {
     expect((await clientOf(memberOf(cluster, 0)).put('foo', 'bar')).ok).toBe(true);
     const read = await clientOf(memberOf(cluster, 2)).get('foo');
     expect(read.ok && (read.answer['kvs'] as { value: Buffer }[])[0]?.value.toString()).toBe('bar');
-  });
-
-  it('goes on without a killed leader, loses nothing, and takes the old one back', async () => {
-    const load = newLoad();
-    await load.acknowledges(50);
-    const killed = await cluster.kill('leader');
-    await load.acknowledges(50);
-    await killed.heal();
-    await load.acknowledges(20);
-    await cluster.caughtUp();
-    await expectNothingLost(load);
-  });
-
-  it('keeps every acknowledged write when all members are killed at once', async () => {
-    const load = newLoad();
-    for (let crash = 0; crash < sweep(3); crash++) {
-      await load.acknowledges(40);
-      await Promise.all(cluster.members.map(({ name }) => cluster.kill(name)));
-      await cluster.heal();
-    }
-    await load.acknowledges(10);
-    await cluster.caughtUp();
-    await expectNothingLost(load);
-  });
-
-  it('loses no write that comes after the death of the leader, though its followers do not know of it yet', async () => {
-    for (let death = 0; death < sweep(2); death++) {
-      const { leader, followers } = await roles();
-      const clients = followers.map(clientOf);
-      for (const client of clients) expect(await client.put('before', 'x')).toMatchObject({ ok: true });
-      const killed = await cluster.kill(leader.name);
-      // A write that was sent to the dead leader would be answered after 7 s, with an error.
-      const writes = await Promise.all(clients.map((client) => client.put('after', 'x', 6_000)));
-      expect(writes).toMatchObject([{ ok: true }, { ok: true }]);
-      await killed.heal();
-      await cluster.caughtUp();
-    }
   });
 
   it('lets watches of clients that require a leader begin while the next one is elected', async () => {
@@ -90,7 +42,7 @@ describe('a cluster of bundled members', () => {
     }
     expect([...failures]).toEqual([null]);
     await killed.heal();
-    await cluster.caughtUp();
+    await cluster.caughtUp(patiently);
   });
 
   it('answers every write that it has when the leader gets SIGTERM', async () => {
@@ -106,7 +58,7 @@ describe('a cluster of bundled members', () => {
     // The client fails by itself once there is nobody to write to.
     for (const failure of await Promise.all(writers)) expect(failure).not.toContain('etcdserver:');
     await stopped.heal();
-    await cluster.caughtUp();
+    await cluster.caughtUp(patiently);
   });
 
   it('hands leadership over when the leader gets SIGTERM, and writes nothing but JSON log lines', async () => {
@@ -120,7 +72,7 @@ describe('a cluster of bundled members', () => {
       expect(keys).toEqual(expect.arrayContaining(['level', 'ts', 'caller', 'msg']));
     }
     await stopped.heal();
-    await cluster.caughtUp();
+    await cluster.caughtUp(patiently);
   });
 });
 
@@ -131,7 +83,7 @@ it('members find each other over sockets that are files, and again after one was
   await using run = await startCluster({ procfile, recovery: 'fast' });
   expect((await clientOf(memberOf(run, 0)).put('foo', 'bar')).ok).toBe(true);
   await (await run.kill('etcd2')).heal();
-  await run.caughtUp();
+  await run.caughtUp(patiently);
   expect((await clientOf(memberOf(run, 1)).get('foo')).ok).toBe(true);
   expect(new Set(await hashesOf(run.endpoints)).size).toBe(1);
   await untilLogged(run, 'etcd1', '"msg":"set initial cluster version"');

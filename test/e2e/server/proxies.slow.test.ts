@@ -10,7 +10,7 @@ import { newMember } from '../../support/discovery.ts';
 import { bundledEtcd } from '../../support/member.ts';
 import { freePorts } from '../../support/ports.ts';
 import { startWritten } from '../../support/procfile.ts';
-import { startProxy, type TestProxy } from '../../support/proxy.ts';
+import { page, startProxy, watching } from '../../support/proxy.ts';
 import { run } from '../../support/real-etcd.ts';
 import { until } from '../../support/until.ts';
 import { TestWatch } from '../../support/watch.ts';
@@ -29,57 +29,7 @@ async function ctl(endpoint: string, words: string, input = ''): Promise<string>
   return stdout + stderr;
 }
 
-async function page({ endpoint }: TestProxy, path: string): Promise<string> {
-  return (await fetch(endpoint + path)).text();
-}
-
-/** Watches the key, and resolves to the growing list of what the watch is told. */
-async function watching(proxy: TestProxy, metadata: Record<string, string> = {}): Promise<string[]> {
-  const told: string[] = [];
-  const stream = clientOf(proxy).stream('etcdserverpb.Watch/Watch', metadata);
-  stream.on('error', ({ message }) => told.push(message));
-  stream.on(
-    'data',
-    (answer: { created: boolean; cancel_reason: string; events: { kv: { key: Buffer; mod_revision: string } }[] }) => {
-      if (answer.created) told.push(answer.cancel_reason || 'created');
-      told.push(...answer.events.map(({ kv }) => `${kv.key}@${kv.mod_revision}`));
-    },
-  );
-  stream.write({ create_request: { key } });
-  await until(() => told.length > 0);
-  return told;
-}
-
 describe('a gRPC proxy', () => {
-  it('loses no event and no lease, and serves no stale read, while each member is killed in turn', async () => {
-    const members = await cluster(3);
-    const proxy = await startProxy('grpc-proxy', members.endpoints);
-    const client = clientOf(proxy);
-    const watches = [await watching(proxy), await watching(proxy)];
-    expect(await page(proxy, '/proxy/metrics')).toContain('etcd_grpc_proxy_watchers_coalescing_total 1\n');
-    await client.call('etcdserverpb.Lease/LeaseGrant', { ID: 7, TTL: 600 });
-    const renewals = client.stream('etcdserverpb.Lease/LeaseKeepAlive').on('error', () => {});
-    const answers = renewals[Symbol.asyncIterator]();
-    let revision = 0;
-    for (const [at, { name }] of members.members.entries()) {
-      await members.kill(name);
-      renewals.write({ ID: 7 });
-      const behindItsBack = clientOf(memberOf(members, (at + 1) % 3));
-      await client.get('k', true);
-      await until(async () => (await behindItsBack.put('k', name)).ok);
-      const read = await client.get('k');
-      expect(read).toMatchObject({ answer: { kvs: [{ value: Buffer.from(name) }] } });
-      revision = Number((read.ok && (read.answer['header'] as { revision: string }).revision) || 0);
-      expect(Number((await answers.next()).value.TTL)).toBeGreaterThan(590);
-      await members.heal();
-      await members.caughtUp();
-    }
-    const all = ['created', ...Array.from({ length: revision - 1 }, (_, at) => `k@${at + 2}`)];
-    await expect.poll(() => watches).toEqual([all, all]);
-    expect(await page(proxy, '/health')).toBe('{"health":"true","reason":""}');
-    expect(await page(proxy, '/metrics')).toContain('etcd_server_has_leader 1');
-  });
-
   it("gives nobody the cached reads or the events of another user, and passes on a member's refusals", async () => {
     const proxy = await startProxy('grpc-proxy', (await cluster(1)).endpoints);
     const client = clientOf(proxy);

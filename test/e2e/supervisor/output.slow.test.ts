@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { describe, expect, it } from 'vitest';
@@ -62,15 +62,6 @@ describe('clusterctl start', () => {
     expect(readFileSync(join(place.cwd, 'went'), 'utf8')).toBe('on\n');
     const program = 'rm went; "$0" start >/dev/full 2>&1; test -e went';
     execaSync('/bin/sh', ['-c', program, place.installation.bin], options);
-  });
-
-  it('loses nothing of what a Node program prints right before process.exit()', async () => {
-    const program = `console.log('0123456789\\n'.repeat(14_000) + 'why'); process.exit(3)`;
-    writeFileSync(join(place.cwd, 'out.mjs'), program);
-    procfile('a: node out.mjs\n');
-    const run = clusterctl('start');
-    await run.ended;
-    expect(run.lines.slice(-2)).toEqual(['a | why', 'a | exited with code 3']);
   });
 
   it('does not slow its processes while its output is stuck', async () => {

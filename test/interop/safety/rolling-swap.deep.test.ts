@@ -1,8 +1,8 @@
 /** A running cluster of real etcd is changed to bundled members, one data directory at a time, and back again, while clients write. */
 import { startCluster } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { realProgram } from '../support/real-etcd.ts';
-import { hashesOf, WriteLoad } from '../support/write-load.ts';
+import { realProgram } from '../../support/real-etcd.ts';
+import { hashesOf, WriteLoad } from '../../support/write-load.ts';
 
 const realEtcd = realProgram('etcd') ?? '';
 const skipped = realEtcd === '' ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';

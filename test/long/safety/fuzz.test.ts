@@ -4,21 +4,21 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { finish } from '../../src/base/work.ts';
-import { ProtoError } from '../../src/etcd/proto/codec.ts';
-import { readJson } from '../../src/etcd/proto/json.ts';
-import { JsonValues } from '../../src/etcd/proto/json-values.ts';
-import { methods } from '../../src/etcd/proto/methods.ts';
-import type { AnyMessageCodec } from '../../src/etcd/proto/table.ts';
-import { FrameReader } from '../../src/server/gateway/websocket-frames.ts';
-import { RequestHead } from '../../src/server/grpc/request-head.ts';
-import { clientPreface, errorCode, frameType } from '../../src/server/http2/frame.ts';
-import { HpackDecoder, HpackError } from '../../src/server/http2/hpack-decoder.ts';
-import { isWellFormedRequest } from '../../src/server/http2/request-check.ts';
-import { revokedSerials } from '../../src/server/tls/revocation-list.ts';
-import { startPort } from '../server/http2/port.ts';
-import { frame, RawPeer, requestFields, settings } from '../server/http2/raw-peer.ts';
-import { printEncoded } from '../support/print-encoded.ts';
+import { finish } from '../../../src/base/work.ts';
+import { ProtoError } from '../../../src/etcd/proto/codec.ts';
+import { readJson } from '../../../src/etcd/proto/json.ts';
+import { JsonValues } from '../../../src/etcd/proto/json-values.ts';
+import { methods } from '../../../src/etcd/proto/methods.ts';
+import type { AnyMessageCodec } from '../../../src/etcd/proto/table.ts';
+import { FrameReader } from '../../../src/server/gateway/websocket-frames.ts';
+import { RequestHead } from '../../../src/server/grpc/request-head.ts';
+import { clientPreface, errorCode, frameType } from '../../../src/server/http2/frame.ts';
+import { HpackDecoder, HpackError } from '../../../src/server/http2/hpack-decoder.ts';
+import { isWellFormedRequest } from '../../../src/server/http2/request-check.ts';
+import { revokedSerials } from '../../../src/server/tls/revocation-list.ts';
+import { startPort } from '../../server/http2/port.ts';
+import { frame, RawPeer, requestFields, settings } from '../../server/http2/raw-peer.ts';
+import { printEncoded } from '../../support/print-encoded.ts';
 
 const numRuns = Number(process.env['FUZZ_RUNS'] ?? 10_000);
 const seed = Number(process.env['FUZZ_SEED'] ?? 20_261_219);

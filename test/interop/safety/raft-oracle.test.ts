@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import { OwnNode } from '../server/raft/harness/own-node.ts';
-import { expectSafeAndLive } from '../server/raft/harness/sweep-seeds.ts';
-import { Library, LibraryNode } from './raft-oracle/library-node.ts';
+import { OwnNode } from '../../server/raft/harness/own-node.ts';
+import { expectSafeAndLive } from '../../server/raft/harness/sweep-seeds.ts';
+import { Library, LibraryNode } from '../raft-oracle/library-node.ts';
 
 const seedsInTest = 50;
 const count = Number(process.env['MIXED_SEEDS'] ?? 100);

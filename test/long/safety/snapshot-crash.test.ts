@@ -1,6 +1,6 @@
 /** Crashes and failures at every single operation. The unit test of the same name takes samples of these. */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { live, makeWorld, type World } from '../server/member/snapshot-crash-workload.ts';
+import { live, makeWorld, type World } from '../../server/member/snapshot-crash-workload.ts';
 
 let world: World;
 

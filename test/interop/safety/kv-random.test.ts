@@ -4,10 +4,10 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import type { Random } from '../../src/base/ports.ts';
-import { seededRandom } from '../../src/base/prng.ts';
-import type { Result } from '../../src/base/result.ts';
-import type { RpcError } from '../../src/etcd/grpc/status.ts';
+import type { Random } from '../../../src/base/ports.ts';
+import { seededRandom } from '../../../src/base/prng.ts';
+import type { Result } from '../../../src/base/result.ts';
+import type { RpcError } from '../../../src/etcd/grpc/status.ts';
 import type {
   Compare,
   CompareOperand,
@@ -21,19 +21,19 @@ import type {
   ResponseOp,
   TxnRequest,
   TxnResponse,
-} from '../../src/etcd/proto/etcdserverpb-kv.ts';
-import { putRequest, rangeRequest } from '../../src/etcd/proto/etcdserverpb-kv-tables.ts';
-import { keyValue } from '../../src/etcd/proto/mvccpb.ts';
-import { checkDeleteRange, checkPut, checkRange, checkTxn } from '../../src/server/apply/check-request.ts';
-import { applyCompaction, applyPut } from '../../src/server/apply/kv.ts';
-import { revisionErrors } from '../../src/server/apply/range.ts';
-import type { Outcome } from '../support/client.ts';
-import { clientOf } from '../support/clusters.ts';
-import { databaseOf } from '../support/database.ts';
-import { applyDeleteRange, applyRange, applyTxn } from '../support/kv-at-once.ts';
-import { TestMember } from '../support/member.ts';
-import { finishCompactions, memoryStore } from '../support/memory-store.ts';
-import { realProgram } from '../support/real-etcd.ts';
+} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest, rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
+import { keyValue } from '../../../src/etcd/proto/mvccpb.ts';
+import { checkDeleteRange, checkPut, checkRange, checkTxn } from '../../../src/server/apply/check-request.ts';
+import { applyCompaction, applyPut } from '../../../src/server/apply/kv.ts';
+import { revisionErrors } from '../../../src/server/apply/range.ts';
+import type { Outcome } from '../../support/client.ts';
+import { clientOf } from '../../support/clusters.ts';
+import { databaseOf } from '../../support/database.ts';
+import { applyDeleteRange, applyRange, applyTxn } from '../../support/kv-at-once.ts';
+import { TestMember } from '../../support/member.ts';
+import { finishCompactions, memoryStore } from '../../support/memory-store.ts';
+import { realProgram } from '../../support/real-etcd.ts';
 
 const realEtcd = realProgram('etcd');
 const skipped = realEtcd === null ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';

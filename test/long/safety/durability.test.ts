@@ -4,9 +4,9 @@
  */
 import { startCluster } from 'clusterctl';
 import { afterEach, describe, expect, it } from 'vitest';
-import { seededRandom } from '../../src/base/prng.ts';
-import { LeaseLoad } from '../support/lease-load.ts';
-import { hashesOf, WriteLoad } from '../support/write-load.ts';
+import { seededRandom } from '../../../src/base/prng.ts';
+import { LeaseLoad } from '../../support/lease-load.ts';
+import { hashesOf, WriteLoad } from '../../support/write-load.ts';
 
 const seed = Number(process.env['DURABILITY_SEED'] ?? 20_261_122);
 const kills = Number(process.env['DURABILITY_KILLS'] ?? 200);

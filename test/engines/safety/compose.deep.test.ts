@@ -1,7 +1,7 @@
 /** `export compose` and the fault preset `compose` on a real Docker engine. */
 import { execa } from 'execa';
 import { beforeAll, expect, it } from 'vitest';
-import { exportedShop, faultAndHeal, page, webPort } from './exported-shop.ts';
+import { exportedShop, faultAndHeal, page, webPort } from '../exported-shop.ts';
 
 const shop = exportedShop('compose');
 const compose = async (...words: string[]) =>

@@ -3,9 +3,9 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { importImage } from '../support/images.ts';
-import { freePorts } from '../support/ports.ts';
-import { exportedShop, faultAndHeal, images, page, webPort } from './exported-shop.ts';
+import { importImage } from '../../support/images.ts';
+import { freePorts } from '../../support/ports.ts';
+import { exportedShop, faultAndHeal, images, page, webPort } from '../exported-shop.ts';
 
 const shop = exportedShop('kubernetes');
 const kubectlImage = 'registry.k8s.io/kubectl:v1.34.1';

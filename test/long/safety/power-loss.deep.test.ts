@@ -2,13 +2,13 @@
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { causesOf } from '../../src/chaos/evidence/causes.ts';
-import type { ScenarioResult } from '../../src/chaos/result/result.ts';
-import type { Exploration } from '../../src/chaos/search/result.ts';
-import { notReached } from '../../src/chaos/search/verdict.ts';
-import { endsAsDocumented, needsNats, unprivilegedProject } from '../support/other-clusters.ts';
-import { realProgram } from '../support/real-etcd.ts';
-import { whyNoTap } from '../support/tap.ts';
+import { causesOf } from '../../../src/chaos/evidence/causes.ts';
+import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
+import type { Exploration } from '../../../src/chaos/search/result.ts';
+import { notReached } from '../../../src/chaos/search/verdict.ts';
+import { endsAsDocumented, needsNats, unprivilegedProject } from '../../support/other-clusters.ts';
+import { realProgram } from '../../support/real-etcd.ts';
+import { whyNoTap } from '../../support/tap.ts';
 
 const realEtcd = realProgram('etcd');
 const whyNot = whyNoTap ?? (realEtcd === null ? ' (skipped: set REAL_ETCD_DIR)' : '');
@@ -29,7 +29,7 @@ type Files = Readonly<Record<string, string>>;
 
 async function chaos(words: string, scenario: object, files: Files) {
   const { cwd, clusterctl } = unprivilegedProject();
-  cpSync(join(import.meta.dirname, '../testdata/power-loss'), cwd, { recursive: true });
+  cpSync(join(import.meta.dirname, '../../testdata/power-loss'), cwd, { recursive: true });
   cpSync(realEtcd ?? '', join(cwd, 'real', 'etcd'));
   for (const [name, text] of Object.entries({ ...files, 'power.yaml': JSON.stringify(scenario) }))
     writeFileSync(join(cwd, name), text);
