@@ -21,12 +21,13 @@ export async function passes(name: string, etcd: string): Promise<void> {
   const { stdout, stderr, exitCode } = await execa(`${root}/bin/clusterctl`, args, { reject: false });
   const scenarios: readonly ScenarioResult[] = stdout === '' ? [] : JSON.parse(stdout).scenarios;
   const bad = scenarios.flatMap(({ steps, checks }) => [...steps, ...checks]).filter((one) => one.outcome !== 'passed');
-  // CI keeps no evidence, and shortens a long diff.
+  // CI keeps no evidence, and shortens a long diff. It tells an inconclusive run from a failed one by the exit code.
   const explanation = [
     ...bad.map((one) => `${one.name}: ${one.detail}`),
     ...scenarios.flatMap(({ output = [] }) =>
       output.flatMap((log) => log.lines.map((line) => `${log.name} | ${line}`)),
     ),
   ];
-  expect({ exitCode, bad, stderr }, explanation.join('\n')).toEqual({ exitCode: 0, bad: [], stderr: '' });
+  expect(exitCode, [...explanation, stderr].join('\n')).toBe(0);
+  expect({ bad, stderr }).toEqual({ bad: [], stderr: '' });
 }
