@@ -104,7 +104,7 @@ run() {
   for name; do ! is_selected "$name" || run_step "$name"; done
 }
 
-# run_when_idle STEP…: the same, with only the CPU time that other steps leave.
+# run_when_idle STEP…: the same, at the lowest priority. Where Linux shares the CPU between sessions, these steps together get one share.
 run_when_idle() (
   renice -n 19 "$BASHPID" > /dev/null
   run "$@"
