@@ -3,12 +3,14 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { LongestFirst } from './test/support/runner/longest-first.ts';
 import { QuietReporter } from './test/support/runner/quiet-reporter.ts';
-import { wrappedPool } from './test/support/runner/wrapped-pool.ts';
+import { sessionPool } from './test/support/runner/session-pool.ts';
 import { isFull } from './test/support/sweep.ts';
 
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));
 const runsSlow = isFull || areFilesNamed;
 const slowFiles = runsSlow ? [] : ['**/*.slow.test.ts'];
+const runsDeep = process.argv.some((word) => !word.startsWith('-') && word.includes('.deep.'));
+const deepFiles = runsDeep ? [] : ['**/*.deep.test.ts'];
 /** Vitest ignores the flag --exclude in a project that has the key `exclude`. */
 const excludedByFlag = process.argv.flatMap((word) => /^--exclude=(.+)/.exec(word)?.[1] ?? []);
 const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run, .ci/deep)';
@@ -26,7 +28,8 @@ const offlineEnv = {
 };
 
 const common = {
-  ...(wrapper && { pool: wrappedPool(wrapper), env: offlineEnv }),
+  pool: sessionPool(wrapper),
+  ...(wrapper && { env: offlineEnv }),
   setupFiles: recordsResults ? ['test/support/runner/file-cpu-time.ts', 'test/support/runner/count-starts.ts'] : [],
   // Keeping transformed modules saves a third of the next run of one file. The global setup may reinstall node_modules.
   experimental: { fsModuleCache: true, fsModuleCachePath: 'tmp/module-cache' },
@@ -42,6 +45,13 @@ const common = {
 };
 /** These projects run dist/, which is rebuilt if a source is newer. */
 const onPrograms = { ...common, globalSetup: ['test/support/runner/built.ts'] };
+const endToEnd = {
+  ...onPrograms,
+  env: offlineEnv,
+  isolate: false,
+  // Each concurrent test runs a whole stack. Twenty at once starve members past their election timeouts.
+  maxConcurrency: 2,
+};
 
 export default defineConfig({
   test: {
@@ -86,14 +96,21 @@ export default defineConfig({
       {
         // The built programs, with only what this repository holds.
         test: {
-          ...onPrograms,
+          ...endToEnd,
           name: 'e2e',
           include: ['test/e2e/**/*.test.ts'],
-          exclude: [...slowFiles, ...excludedByFlag],
-          env: offlineEnv,
-          isolate: false,
-          // Each concurrent test runs a whole stack. Twenty at once starve members past their election timeouts.
-          maxConcurrency: 2,
+          exclude: ['test/e2e/chaos/**', ...slowFiles, ...excludedByFlag],
+        },
+      },
+      {
+        // Verdicts from real processes in real time, which a busy machine makes inconclusive. They run after the other projects.
+        test: {
+          ...endToEnd,
+          name: 'chaos',
+          include: ['test/e2e/chaos/**/*.test.ts'],
+          exclude: [...slowFiles, ...deepFiles, ...excludedByFlag],
+          maxWorkers: Math.max(2, Math.floor(availableParallelism() / 2)),
+          sequence: { groupOrder: 2 },
         },
       },
       {

@@ -26,9 +26,9 @@ let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'clusterctl-ci-'));
   cpSync(join(root, '.ci'), join(folder, '.ci'), { recursive: true });
-  // Lists all files as depending on time.
+  // Lists the top folder as depending on time.
   const rule = join(folder, '.ci/retry-rule.ts');
-  writeFileSync(rule, readFileSync(rule, 'utf8').replace('timedTests = [', "$&'',"));
+  writeFileSync(rule, readFileSync(rule, 'utf8').replace("['.', 'timed']", "['.', 'any']"));
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -116,20 +116,23 @@ it('fails for a file that fails twice, and repeats only the failed files and gat
 it.each([
   [
     'a hook of a safety test',
-    `beforeAll(() => { if (isFirst) throw new Error('x'); }); it('loses no write', () => {});`,
+    'test/e2e/safety',
+    `beforeAll(() => { if (isFirst) throw new Error('x'); }); it('a', () => {});`,
   ],
   [
     'an unhandled error of a safety test',
-    `it('loses no write', async () => { if (isFirst) Promise.reject(new Error('x')); await new Promise(setImmediate); });`,
+    'test/e2e/safety',
+    `it('a', async () => { if (isFirst) Promise.reject(new Error('x')); await new Promise(setImmediate); });`,
   ],
   [
     'a violation in a cause',
+    '.',
     `it('a', () => { if (isFirst) throw new Error('x', { cause: new Error('stale read') }); });`,
   ],
-  ['a test that its retry omits', `it('a', () => {}); if (isFirst) it('b', () => { throw new Error('x'); });`],
-])('stays red after a single failure of %s', async (_, test) => {
+  ['a test that its retry omits', '.', `it('a', () => {}); if (isFirst) it('b', () => { throw new Error('x'); });`],
+])('stays red after a single failure of %s', async (_, parent, test) => {
   const prelude = `import fs from 'node:fs'; const isFirst = !fs.existsSync('ran'); fs.writeFileSync('ran', '');`;
-  const { exitCode, lines } = await run(`suite 5 '' ${vitest}`, { 'a.test.js': prelude + test });
+  const { exitCode, lines } = await run(`suite 5 '' ${vitest}`, { [`${parent}/a.test.js`]: prelude + test });
   expect([exitCode, lines]).toEqual([1, expect.arrayContaining(['    x'])]);
 });
 
@@ -179,8 +182,8 @@ it('gives each worker a network namespace of its own', async ({ skip }) => {
       await once(net.createServer().listen(2379, '127.0.0.1'), 'listening').finally(() => fs.appendFileSync('runs', 'x'));
       await vi.waitUntil(() => fs.statSync('runs').size >= 2, 300_000);
     });`;
-  const config = `import { wrappedPool } from '${runner}/wrapped-pool.ts';
-    export default { test: { maxWorkers: 2, pool: wrappedPool('${runner}/in-namespace.sh') } };`;
+  const config = `import { sessionPool } from '${runner}/session-pool.ts';
+    export default { test: { maxWorkers: 2, pool: sessionPool('${runner}/in-namespace.sh') } };`;
   const { lines } = await run(`suite 5 '' ${vitest}`, {
     'a.test.js': test,
     'b.test.js': test,
@@ -188,6 +191,33 @@ it('gives each worker a network namespace of its own', async ({ skip }) => {
   });
   expect(lines).toEqual(['2 passed, 0 failed, 0 skipped']);
 });
+
+it.for(['SIGINT', 'SIGKILL'] as const)(
+  'gives a worker a session of its own, and ends it and its command when Vitest gets %s',
+  async (signal, { onTestFinished }) => {
+    writeFiles({
+      'vitest.config.mts': `import { sessionPool } from '${root}/test/support/runner/session-pool.ts';
+        export default { test: { globals: true, pool: sessionPool() } };`,
+      'a.test.js': `import { execSync } from 'node:child_process';
+        it('blocks', () => { for (;;) execSync('echo $PPID $$ > new; mv new pids; exec sleep 600'); });`,
+    });
+    const running = execa(process.execPath, [`${root}/node_modules/vitest/vitest.mjs`, 'run'], {
+      cwd: folder,
+      reject: false,
+    });
+    const text = await until(() => existsSync(join(folder, 'pids')) && readFileSync(join(folder, 'pids'), 'utf8'));
+    const pids = text.split(' ').map(Number);
+    onTestFinished(() => {
+      for (const pid of pids.filter(isRunning)) process.kill(pid, 'SIGKILL');
+    });
+    const { stdout: sessions } = await execa('ps', ['-o', 'sess=', '-p', pids.join()]);
+
+    running.kill(signal);
+    await running;
+    await until(() => !pids.some(isRunning));
+    expect(sessions.split('\n').map(Number)).toEqual([pids[0], pids[0]]);
+  },
+);
 
 it('fails for skips that are not listed for this step, and passes with the lines that it prints', async () => {
   const test = `it('a', ({ skip }) => skip('cc is missing\\nand more'));
@@ -337,7 +367,7 @@ it('leaves out the suites of the member whose inputs have not changed since the 
 });
 
 it('leaves out a file of each project with --exclude', async () => {
-  const excluded = ['simulator/run', 'e2e/server/cluster', 'interop/tls', 'long/fuzz'].map(
+  const excluded = ['simulator/run', 'e2e/safety/cluster', 'e2e/chaos/trial', 'interop/tls', 'long/safety/fuzz'].map(
     (name) => `test/${name}.test.ts`,
   );
   const flags = excluded.map((file) => `--exclude=${file}`);
