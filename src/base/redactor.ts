@@ -13,7 +13,7 @@ const prefixLengthMin = 4;
 const lineLengthMin = 16;
 /** Programs act on these fields, which have enumerated values, paths and addresses, and never quote the application. */
 const verbatimKeys = new Set(
-  'action code evidence file finding flags kind outcome phase startedAt state topology type until'.split(' '),
+  'action code evidence file finding flags kind level outcome phase startedAt state topology type until'.split(' '),
 );
 
 export class Redactor {

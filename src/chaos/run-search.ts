@@ -2,6 +2,8 @@
 
 import { rmSync } from 'node:fs';
 import type { Complaint } from '../base/files/checked-yaml.ts';
+import { noticeText } from '../base/notice.ts';
+import { qualifier, qualifiersOf, underPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { isRaft, isVolatile } from '../supervisor/participant.ts';
@@ -21,7 +23,7 @@ import type { Failure, Phase } from './search/phase.ts';
 import { ProcessLab } from './search/process-lab.ts';
 import { gapsOf, reachOf, reachPassBlockers, sharedServers, unusedServices } from './search/reach.ts';
 import { detailLines } from './search/report.ts';
-import { type Exploration, learnedText } from './search/result.ts';
+import { type Exploration, learnedText, qualifierFields } from './search/result.ts';
 import { SavedFindings } from './search/saved-findings.ts';
 import type { PhaseKind, Search, SearchRequest } from './search/search.ts';
 import { TrialSelection, triesOnlyCalls } from './search/selection.ts';
@@ -51,7 +53,7 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
     const isFinding =
       baseline !== null && request.forMs > 0 && !triesOnlyCalls(scenario) && breaksGuarantee(baseline, lab.subject);
     if (baseline === null || topology === undefined || (baseline.result.outcome !== 'passed' && !isFinding))
-      return ok(redactor.redact(startOf(baseline, request)));
+      return ok(redactor.redact(startOf(baseline, request, lab)));
 
     // An action's own command shows its calls only in the sweep.
     const isKnown = !triesOnlyCalls(scenario) || topology.calls.length + (topology.undeclared?.length ?? 0) > 0;
@@ -71,7 +73,7 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
 async function runEngine(search: Search): Promise<Exploration> {
   const { request, baseline } = search;
   const stopped = (summary: string): Exploration => ({
-    ...startOf(baseline, request),
+    ...startOf(baseline, request, search.lab),
     outcome: 'inconclusive',
     summary: [summary, ...search.lab.violations.unreported([])].join('; '),
   });
@@ -109,9 +111,19 @@ async function runEngine(search: Search): Promise<Exploration> {
     : engine.search(baseline.result.outcome === 'passed' ? undefined : baseline));
 
   const { topology } = engine;
-  const start = startOf(baseline, request);
+  const start = startOf(baseline, request, search.lab);
   const explore = reachOf(request.subject.scenario, topology);
-  const verdict = engine.verdict(reachPassBlockers(topology, explore));
+  const verdict = engine.verdict(
+    [
+      ...start.qualifiers,
+      ...qualifiersOf('not-covered', reachPassBlockers(topology, explore)),
+      ...qualifiersOf('out-of-reach', gapsOf(topology, explore)),
+    ],
+    request.policy,
+  );
+  const unused = unusedServices(request.subject.scenario, topology).map((name) =>
+    qualifier('caveat', `unchecked: ${name}, because no connection to it was seen`),
+  );
   const sweeps = phases.filter((phase) => phase.type === 'live');
   const others = sweeps.length === phases.length ? ['Other kinds of faults were not tried.'] : [];
   return {
@@ -120,13 +132,7 @@ async function runEngine(search: Search): Promise<Exploration> {
     learned: learnedText(topology),
     summary: [verdict.summary, ...others].join(' '),
     summaryLines: [...verdict.summaryLines, ...others],
-    gaps: [...gapsOf(topology, explore), ...verdict.gaps],
-    caveats: [
-      ...verdict.caveats,
-      ...unusedServices(request.subject.scenario, topology).map(
-        (name) => `unchecked: ${name}, because no connection to it was seen`,
-      ),
-    ],
+    ...qualifierFields([...verdict.qualifiers, ...unused]),
     scenarios: [...start.scenarios, ...verdict.scenarios],
     ...(sweeps.length > 0 && { actions: sweeps.flatMap(({ sequence }) => sequence ?? []) }),
   };
@@ -158,7 +164,12 @@ function listenerOf(
         if (!kinds.some((kind) => kind.ownsPattern?.(pattern, scenario) && kind.mustMatch?.(pattern, key))) continue;
         const nearest = selection.nearest(pattern);
         const hint = nearest === null ? 'chaos explore --plan lists the trials' : `did you mean ${nearest}?`;
-        request.warn(`explore.${key}: no planned trial matches ${pattern}: ${hint}`);
+        const unmatched = qualifier(
+          'unmatched-pattern',
+          `explore.${key}: no planned trial matches ${pattern}: ${hint}`,
+        );
+        lab.qualifiers.push(unmatched);
+        request.warn(noticeText(unmatched));
       }
     },
     learned(topology) {
@@ -197,7 +208,7 @@ function listenerOf(
 }
 
 /** Returns the result of a search that ends with its first run. */
-function startOf(first: Ran | null, { subject, seed }: SearchRequest): Exploration {
+function startOf(first: Ran | null, { subject, seed, policy }: SearchRequest, lab: ProcessLab): Exploration {
   const { name } = subject.scenario;
   const empty = {
     version: 1,
@@ -205,8 +216,7 @@ function startOf(first: Ran | null, { subject, seed }: SearchRequest): Explorati
     project: projectOf(subject),
     seed,
     extent: { planned: 0, tried: 0, essential: 0, essentialTried: 0 },
-    gaps: [],
-    caveats: [],
+    ...qualifierFields(underPolicy([...(subject.qualifiers ?? []), ...lab.qualifiers], policy)),
     findings: [],
     trials: [],
     ...noTotals,

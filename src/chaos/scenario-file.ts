@@ -1,10 +1,11 @@
 /** Reads scenario files, and writes those that are meant to be committed. */
+
 import { writeFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { formatProblem } from '../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { errnoText } from '../base/go/errno.ts';
-import type { Warning } from '../base/notice.ts';
+import type { Qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { hasPasswords, passwordsSourceOf, withoutPasswords, withPasswords } from './evidence/scenario-copy.ts';
 import { parseScenario } from './scenario/parse.ts';
@@ -15,8 +16,8 @@ export interface ScenarioFile {
   /** Includes the passwords of `passwordsFrom`. */
   readonly text: string;
   readonly scenario: Scenario;
-  /** The warnings that lint has printed, for the reports. */
-  readonly warnings?: readonly Warning[];
+  /** What lint has printed, for the reports. */
+  readonly qualifiers?: readonly Qualifier[];
 }
 
 /** The error has a line for each problem. Throws if the file cannot be read. */

@@ -1,7 +1,6 @@
 /** Shows a search on the terminal: a line for each finding, and below them the progress. */
 
 import { isatty } from 'node:tty';
-import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Redactor } from '../base/redactor.ts';
 import type { Outcome } from '../chaos/result/result.ts';
@@ -56,9 +55,9 @@ export class ExploreScreen implements SearchListener {
     for (const line of detailLines(finding)) this.note(line);
   }
 
-  warn(text: string): void {
+  warn(line: string): void {
     this.#draw('');
-    complain(warning(this.#redactor.text(text)));
+    complain(this.#redactor.text(line));
   }
 
   /** Ends the line with the progress. Notes can still follow. */

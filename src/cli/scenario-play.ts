@@ -4,7 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errnoCode } from '../base/go/errno.ts';
-import { atPlace, isWarning, type Notice, noticeText, warning } from '../base/notice.ts';
+import { isWarning, type Notice, noticeText, warning } from '../base/notice.ts';
+import { mergedPolicy, type WarningPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
@@ -12,7 +13,7 @@ import { withoutPasswords } from '../chaos/evidence/scenario-copy.ts';
 import { writeEvidence } from '../chaos/evidence/write.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import type { ScenarioResult } from '../chaos/result/result.ts';
-import { inconclusive, judge } from '../chaos/runner/judge.ts';
+import { inconclusive, judge, qualified } from '../chaos/runner/judge.ts';
 import type { ClusterFlags } from '../chaos/runner/options/run-options.ts';
 import { quietPlan, redactorOf } from '../chaos/runner/options/secrets.ts';
 import { flagWords, programOf, type Viewer } from '../chaos/runner/request.ts';
@@ -27,6 +28,8 @@ const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`
 export interface PlayOptions {
   readonly seed: number;
   readonly flags: ClusterFlags;
+  /** What the flags add to the policy of the scenario. */
+  readonly policy: WarningPolicy;
   readonly failsFast: boolean;
   readonly lingerMs: number;
   readonly discardsData: boolean;
@@ -54,13 +57,13 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   let folder = '';
   let isKept = keptIn !== null;
   const reasons: string[] = [];
-  const warnings = (file.warnings ?? []).map(({ place, text }) => atPlace(place, text));
+  const qualifiers = [...(file.qualifiers ?? [])];
   let hasWarnedOfEnd = false;
   const redactor = redactorOf(file, await quietPlan(file, options.flags));
   const noVerdict = (...more: string[]) =>
     redactor.redact(withoutVerdict(file, options, startMs, [...reasons, ...more]));
   const report = (notice: Notice) => {
-    if (isWarning(notice)) warnings.push(atPlace(notice.place, notice.text));
+    if (isWarning(notice)) qualifiers.push(notice);
     hasWarnedOfEnd ||= isWarning(notice) && interrupted.aborted;
     reasons.push(noticeText(notice));
     screen.report(redactor.redact(notice));
@@ -105,13 +108,13 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     }
     const run = await running;
     if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
-    const result = run.ok
-      ? { ...run.value, ...(warnings.length > 0 && { warnings: redactor.redact(warnings) }) }
-      : noVerdict();
+    const policy = mergedPolicy(file.scenario.policy, options.policy);
+    const result = run.ok ? qualified(run.value, redactor.redact(qualifiers), policy) : noVerdict();
     if (run.ok || keptIn !== null) await writeEvidence(result, folder).catch(evidenceIsMissing);
     // What an interrupted run warns of, such as a missing member, is not healed.
     if (!run.ok) return { type: hasWarnedOfEnd ? 'failed' : run.error, result };
     isKept ||= result.outcome !== 'passed';
+    for (const check of result.checks.slice(run.value.checks.length)) screen.check(redactor.redact(check));
     screen.close(result, isKept ? folder : null);
     return { type: 'begun', result };
   } catch (error) {

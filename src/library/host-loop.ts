@@ -3,8 +3,9 @@
 import { resolve } from 'node:path';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import type { StartInProcess } from '../base/in-process.ts';
-import { atPlace, isWarning, type Notice, noticeText } from '../base/notice.ts';
+import { isWarning, type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
+import { atPlace } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { keptCertificates } from '../run/certificates.ts';
 import { firstCluster } from '../run/first-cluster.ts';

@@ -1,5 +1,6 @@
 /** An error in a user's file, with its position. Problems are collected, never thrown, and share one format. */
-import { atPlace, type Notice, noticeText, warning } from '../notice.ts';
+import { type Notice, noticeText } from '../notice.ts';
+import { atPlace, isQualifierCode, qualifier } from '../qualifier.ts';
 
 export interface Problem {
   readonly file: string;
@@ -21,8 +22,8 @@ export function formatProblem(problem: Problem): string {
   return noticeText(noticeOf(problem));
 }
 
-export function noticeOf({ file, line, column, severity, message, hint }: Problem): Notice {
+export function noticeOf({ file, line, column, severity, code, message, hint }: Problem): Notice {
   const place = [file, ...[line, column].filter((part) => part > 0)].join(':');
   const text = hint === undefined ? message : `${message} (${hint})`;
-  return severity === 'warning' ? warning(text, place) : atPlace(place, text);
+  return severity === 'warning' ? qualifier(isQualifierCode(code) ? code : 'stack', text, place) : atPlace(place, text);
 }

@@ -1,6 +1,7 @@
 /** Writes the result of a scenario as JUnit XML, which every CI system reads. Pure. */
 
 import { plainText } from '../../base/plain-text.ts';
+import { qualifierLine } from '../../base/qualifier.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import {
   type CheckResult,
@@ -49,7 +50,7 @@ function suiteXml(result: ScenarioResult, name: string, index: number): readonly
     ...result.checks.flatMap((check) =>
       check.outcome === 'passed' ? `passed ${check.name}: ${checkText(check)}` : [],
     ),
-    ...(result.warnings ?? []).map((text) => `warning: ${text}`),
+    ...(result.qualifiers ?? []).map(qualifierLine),
     ...wrongAnswerLines(result.probes),
     ...output.flatMap((process) => ['', `${outputTitle(process)}:`, ...process.lines]),
   ].join('\n');

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { counted } from '../../base/english.ts';
+import { qualifierLine } from '../../base/qualifier.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { WitnessEntry } from '../history/verdict.ts';
@@ -45,7 +46,7 @@ export interface ReportData {
 }
 
 export function reportHtml({ result, story, elections, load, files }: ReportData): string {
-  const { name, outcome, checks, startMs, durationMs, probes = [], output = [], warnings = [] } = result;
+  const { name, outcome, checks, startMs, durationMs, probes = [], output = [], qualifiers = [] } = result;
   const excused = wrongAnswerLines(probes);
   const scale = new TimeScale({ fromMs: startMs, toMs: startMs + durationMs });
   const blamed = causesOf(result);
@@ -67,7 +68,7 @@ ${heading(result, blamed)}
 </header>
 <main>
 ${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, result))}${output.map(lastLines)}${blamed.slice(1).map((check) => failure(check, result))}</section>`}
-${warnings.length === 0 ? null : section('warnings', 'Warnings', html`<ul>${warnings.map((text) => html`<li>${text}</li>`)}</ul>`)}
+${qualifiers.length === 0 ? null : section('warnings', 'Warnings and hints', html`<ul>${qualifiers.map((item) => html`<li>${qualifierLine(item)}</li>`)}</ul>`)}
 ${result.checks.flatMap(({ race }, at) => (race ? section(`race-${at}`, 'Race', html`<pre>${raceLines(race).join('\n')}</pre>`) : []))}
 ${result.calls === undefined ? null : section('calls', 'Calls', callDiagram(result.calls))}
 ${

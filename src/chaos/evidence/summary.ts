@@ -2,6 +2,7 @@
 
 import { counted } from '../../base/english.ts';
 import { plainText } from '../../base/plain-text.ts';
+import { qualifierText } from '../../base/qualifier.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { type ScenarioResult, sinceStart } from '../result/result.ts';
@@ -12,6 +13,7 @@ import { hasCluster, leadershipText, type Story } from './story.ts';
 /** The most failures and faults that the summary shows. The report has all of them. */
 const failuresMax = 3;
 const faultsMax = 10;
+const levelTitles = { blocker: 'Blocker', warning: 'Warning', hint: 'Hint' } as const;
 
 export function summaryMarkdown(result: ScenarioResult, story: Story | null): string {
   const { name, outcome, checks, seed, durationMs, etcd, members, output = [] } = result;
@@ -30,7 +32,7 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
     ...(blamed.length > failuresMax ? [`${blamed.length - failuresMax} more did not pass: see report.html.`] : []),
     ...output.flatMap((process) => [`${inline(outputTitle(process))}:`, fenced(process.lines.join('\n'), 'text')]),
     ...(excused.length === 0 ? [] : [fenced(excused.join('\n'), 'text')]),
-    ...(result.warnings ?? []).map((text) => `**Warning:** ${inline(text)}`),
+    ...(result.qualifiers ?? []).map((item) => `**${levelTitles[item.level]}:** ${inline(qualifierText(item))}`),
     inline(facts.join(' · ')),
     ...(story === null ? [] : storyBlocks(story)),
     ...(outcome === 'passed' ? [] : ['Run it again:', fenced(rerunCommand(result), 'sh')]),

@@ -1,5 +1,6 @@
 /** The result of a scenario. Reports are made from it, and `result.json` contains it. */
 
+import type { Qualifier } from '../../base/qualifier.ts';
 import type { Platform } from '../../base/system/platform.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';
 import { type Count, type Coverage, countsText } from '../history/coverage.ts';
@@ -62,7 +63,9 @@ export interface ScenarioResult {
   readonly forgetfulMembers?: readonly string[];
   /** If it has failed: what was observed of the members, in order. Absent if there are none. */
   readonly memberEvents?: readonly MemberEvent[];
-  /** The warnings of the run. Absent if there were none. */
+  /** What qualifies the outcome. A blocker is also among the checks. Absent if there is nothing. */
+  readonly qualifiers?: readonly Qualifier[];
+  /** The released form of `qualifiers`: the place and the text of each warning. Absent if there are none. */
   readonly warnings?: readonly string[];
   /** Who has called whom. Only a scenario with `fair: true` has it. */
   readonly topology?: ReportedTopology;
@@ -168,6 +171,9 @@ export type CheckKind =
   | 'recovery'
   | 'search'
   | 'trial'
+  // A qualifier that prevents a pass. Its code is the subject.
+  | 'blocker'
+  | 'warning'
   // What is watched throughout a run.
   | 'probe'
   | 'action'

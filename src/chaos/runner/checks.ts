@@ -134,7 +134,7 @@ function crashCheck(performance: Performance): Check {
     start: () => crashes.start(),
     async judge() {
       const reports = await crashes.checks(await untilStable(request, context, performance));
-      for (const text of await crashes.warnings()) context.warn(text);
+      for (const text of await crashes.warnings()) context.qualify('removal-panic', text);
       return reports;
     },
   };

@@ -1,5 +1,15 @@
+import { groupBy } from '../../base/group-by.ts';
+import {
+  atPlace,
+  preventsPass,
+  type Qualifier,
+  type QualifierCode,
+  rowOf,
+  underPolicy,
+  type WarningPolicy,
+} from '../../base/qualifier.ts';
 import { shortfallText, totalCounts } from '../history/coverage.ts';
-import type { CheckKind, CheckReport, CheckResult } from '../result/result.ts';
+import type { CheckKind, CheckReport, CheckResult, ScenarioResult } from '../result/result.ts';
 
 /** A check that has found no violation passes only if it has observed all that it requires. */
 export function judge(report: CheckReport): CheckResult {
@@ -16,6 +26,40 @@ export function judge(report: CheckReport): CheckResult {
   const more = others.length === 0 ? '' : ` (the first of ${others.length + 1} unmet requirements)`;
   const detail = `too little evidence: ${shortfallText(unmet)}${more}: ${unmet.advice}`;
   return { ...result, outcome: 'inconclusive', code: 'too-little-evidence', detail, coverage };
+}
+
+/**
+ * Returns the result with its qualifiers. If it would pass, each qualifier that prevents a pass becomes an inconclusive
+ * check. Any other outcome stays as it is.
+ */
+export function qualified<T extends ScenarioResult>(result: T, items: readonly Qualifier[], policy: WarningPolicy): T {
+  const qualifiers = underPolicy(items, policy);
+  if (qualifiers.length === 0) return result;
+
+  const preventing = result.outcome === 'passed' ? qualifiers.filter((item) => preventsPass(item, policy)) : [];
+  const warnings = qualifiers
+    .filter(({ level, code }) => level === 'warning' || rowOf(code).isInWarnings)
+    .map(({ place, text }) => atPlace(place, text));
+  return {
+    ...result,
+    outcome: preventing.length > 0 ? 'inconclusive' : result.outcome,
+    checks: [
+      ...result.checks,
+      ...[...groupBy(preventing, ({ code }) => code)].map(([code, same]) => checkOf(code, same)),
+    ],
+    qualifiers,
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
+
+/** A code gets one check, because CI systems drop test cases with the same name. */
+function checkOf(code: QualifierCode, items: readonly Qualifier[]): CheckResult {
+  const texts = items.map(({ place, text }) => atPlace(place, text)).join('; ');
+  const report =
+    rowOf(code).level === 'blocker'
+      ? inconclusive('blocker', texts)
+      : inconclusive('warning', `${texts}; failOnWarnings is set: remove the cause, or add ${code} to acceptWarnings`);
+  return judge({ ...report, subject: code });
 }
 
 /** Returns the report of a check that could not be carried out. */

@@ -1,8 +1,8 @@
 /** Performs a scenario on a run that is open: starts everything, carries out the steps, heals, and judges. */
 
 import { join } from 'node:path';
-import { warning } from '../../base/notice.ts';
 import type { Clock } from '../../base/ports.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { EtcdUse } from '../../faults/model/etcd-use.ts';
 import { meshOf, namesOf } from '../../faults/model/link-resolver.ts';
@@ -171,7 +171,8 @@ class ScenarioRun {
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
       scenario: request.scenario,
       failsFast: request.failsFast ?? false,
-      warn: (text, line) => request.report(warning(text, line === undefined ? null : `${request.file}:${line}`)),
+      qualify: (code, text, line) =>
+        request.report(qualifier(code, text, line === undefined ? null : `${request.file}:${line}`)),
     });
     this.#load = new ScenarioLoad(request, this.#context);
     this.#untilStarted = callWaiter(request.scenario, this.#context);
@@ -297,12 +298,14 @@ class ScenarioRun {
     // A `fault` step without an effect is inconclusive, but a command's `clusterctl fault` succeeds.
     const hasCommands = this.#request.drive === undefined && this.#steps.results.some(({ action }) => action === 'run');
     const ineffective = hasCommands ? ineffectiveWarnings(this.#context.faults.withoutEffect) : [];
-    if (this.#outcome === 'passed')
-      for (const message of [...idleCuts, ...ineffective]) this.#request.report(warning(message));
+    if (this.#outcome === 'passed') {
+      for (const text of idleCuts) this.#context.qualify('idle-cut', text);
+      for (const text of ineffective) this.#context.qualify('no-effect', text);
+    }
     if (this.#context.faults.periods.length === 0)
-      for (const message of unusedFolderWarnings(this.#run, this.#stateDir)) this.#request.report(warning(message));
+      for (const text of unusedFolderWarnings(this.#run, this.#stateDir)) this.#context.qualify('unused-folder', text);
     const { note } = this.#run.faults;
-    if (note !== null) this.#request.report(warning(note));
+    if (note !== null) this.#context.qualify('recovery', note);
   }
 
   async #runSteps(): Promise<void> {
@@ -378,7 +381,7 @@ class ScenarioRun {
     if (assertions.tally.culprits.length > 0) return start;
 
     this.isAbandoned = true;
-    this.#context.warn(this.#attempts.retry({ cluster, report, hasTraffic }));
+    this.#context.qualify('start-repeated', this.#attempts.retry({ cluster, report, hasTraffic }));
     return report;
   }
 

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { warning } from '../../base/notice.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -77,7 +77,7 @@ function archiveLogs({ folder }: ScenarioRequest, subfolder: string): void {
     if (entry.isFile()) renameSync(join(logs, entry.name), join(logs, subfolder, entry.name));
 }
 
-/** Copies what the members have written. The verdict is worth more, so it is only a warning if that fails. */
+/** Copies what the members have written. The verdict is worth more, so it is only a hint if that fails. */
 function keepData(stateDir: string, { folder, report }: ScenarioRequest): void {
   try {
     const kept = makeDataFolder(folder);
@@ -89,7 +89,7 @@ function keepData(stateDir: string, { folder, report }: ScenarioRequest): void {
       throw error;
     }
   } catch (error) {
-    report(warning(`cannot copy the data directories into the evidence: ${messageOf(error)}`));
+    report(qualifier('cleanup', `cannot copy the data directories into the evidence: ${messageOf(error)}`));
   }
 }
 

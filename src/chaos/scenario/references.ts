@@ -22,6 +22,7 @@ import {
   actionVariables,
   type Expectations,
   isInstanceOf,
+  type LintWarning,
   operationsPattern,
   type PolledProbe,
   type Probe,
@@ -179,16 +180,23 @@ function* stepComplaints({ action, expect, path }: Step, run: Scope): Generator<
 }
 
 /** Returns the faults that work only if a command or a process does something that the scenario does not show. */
-export function referenceWarnings(scenario: Scenario, scope: Scope): readonly Complaint[] {
+export function referenceWarnings(scenario: Scenario, scope: Scope): readonly LintWarning[] {
   const [earlier, later] = splitAtInventoryChange(scenario);
   const named = [...earlier.filter(({ action }) => action.type === 'names'), ...later];
   const hint = `ignore this if the command in line ${later[0]?.line} changes that`;
   return [
-    ...[...stepReferences(named, scope.participants, scenario.load)].map((complaint) => ({ ...complaint, hint })),
-    ...resumeWarnings(scenario),
-    ...emptyCheckWarnings(scenario),
-    ...patternWarnings(scenario, scope),
+    ...coded('doubtful-step', stepReferences(named, scope.participants, scenario.load)).map((one) => ({
+      ...one,
+      hint,
+    })),
+    ...coded('doubtful-step', resumeWarnings(scenario)),
+    ...coded('empty-check', emptyCheckWarnings(scenario)),
+    ...coded('unmatched-pattern', patternWarnings(scenario, scope)),
   ];
+}
+
+function coded(code: LintWarning['code'], complaints: Iterable<Complaint>): readonly LintWarning[] {
+  return [...complaints].map((complaint) => ({ ...complaint, code }));
 }
 
 function* emptyCheckWarnings(scenario: Scenario): Generator<Complaint> {

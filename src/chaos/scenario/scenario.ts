@@ -3,6 +3,7 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
+import type { QualifierCode, WarningPolicy } from '../../base/qualifier.ts';
 import type { Recovery } from '../../etcd/recovery.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
@@ -34,6 +35,7 @@ export interface Scenario {
   readonly listsFileCalls?: true;
   /** Absent if a step repeats its requests to a deposed leader until its timeout. */
   readonly asksDeposed?: false;
+  readonly policy: WarningPolicy;
   readonly explore: ExplorePlan;
   readonly cluster: ClusterPlan;
   /** The application under test, or null if there is none. */
@@ -49,6 +51,11 @@ export interface Scenario {
   readonly expect: Expectations;
   /** Returns complaints with the places in the file that they point at. */
   problemsOf(complaints: readonly Complaint[]): readonly Problem[];
+}
+
+/** A complaint that does not keep the scenario from running. */
+export interface LintWarning extends Complaint {
+  readonly code: QualifierCode;
 }
 
 /** What must exist before the first fault. Watchers and lease holders are only counted, because roles change. */

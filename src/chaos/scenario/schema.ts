@@ -1,6 +1,7 @@
 /** The schema of scenarios. Messages say what is expected, and editors show the descriptions. */
 
 import * as z from 'zod';
+import { parseAcceptedCode, qualifierCodes } from '../../base/qualifier.ts';
 import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
@@ -512,6 +513,16 @@ const exploreSchema = z
   )
   .partial();
 
+const acceptedCodeSchema = z.enum(
+  qualifierCodes.filter((code) => parseAcceptedCode(code).ok),
+  {
+    error: ({ input }) => {
+      const parsed = parseAcceptedCode(String(input));
+      return parsed.ok ? undefined : parsed.error;
+    },
+  },
+);
+
 export const scenarioSchema = z
   .strictObject(
     {
@@ -552,6 +563,14 @@ export const scenarioSchema = z
         .describe(
           'false: awaited writes and reads end as soon as a former leader refuses them while another member leads a higher term',
         ),
+      failOnWarnings: z
+        .boolean({ error: flagError })
+        .optional()
+        .describe('A run or a search that would pass with a warning is inconclusive'),
+      acceptWarnings: z
+        .array(acceptedCodeSchema, { error: 'expected a list of warning codes, such as [run-outlasts-fault]' })
+        .optional()
+        .describe('The codes of the warnings that failOnWarnings lets pass. They stay in the report'),
       explore: exploreSchema.optional().describe('What chaos explore tries'),
       cluster: clusterSchema.optional().describe('What to start (default: three members)'),
       setup: stepList().optional().describe('Steps that run when the etcds are ready, before any other process starts'),

@@ -4,7 +4,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { allStatements, parseShell, type ShellCommand, type Statement } from '../../base/shell-syntax.ts';
 import { checksIn, leavesOf } from './references.ts';
-import type { Scenario } from './scenario.ts';
+import type { LintWarning, Scenario } from './scenario.ts';
 
 export const backgroundAdvice =
   'use parallel to run it beside other steps, or end the script with wait $!, or with kill $!; wait';
@@ -28,7 +28,7 @@ function refusedStatement(etcdctlArguments: string): Statement | undefined {
 }
 
 /** Warns of ignored exit codes and abandoned background commands. Scripts may have secrets, so none is quoted. */
-export function* scriptWarnings(scenario: Scenario): Generator<Complaint> {
+export function* scriptWarnings(scenario: Scenario): Generator<LintWarning> {
   for (const { script, path } of scriptsIn(scenario)) {
     const statements = parseShell(script);
     const unchecked = firstUnchecked(statements, true);
@@ -38,19 +38,19 @@ export function* scriptWarnings(scenario: Scenario): Generator<Complaint> {
         path.at(-1) === 'etcdctl'
           ? 'join the commands with &&, or use a run step with set -e'
           : 'start the script with set -e, or with set +e if that is intended';
-      yield { path, target: 'key', message, hint };
+      yield { code: 'ignored-exit-code', path, target: 'key', message, hint };
     }
 
     const negated = unchecked === undefined ? firstUncheckedNegation(statements) : undefined;
     if (negated !== undefined) {
       const message = `set -e does not stop at a command with !, so a failure in line ${negated.line} of this script is ignored`;
-      yield { path, target: 'key', message, hint: 'append || exit 1' };
+      yield { code: 'ignored-exit-code', path, target: 'key', message, hint: 'append || exit 1' };
     }
 
     const abandoned = firstAbandoned(statements);
     if (abandoned !== undefined) {
       const message = `the background command in line ${abandoned.line} of this script is terminated when the script ends`;
-      yield { path, target: 'key', message, hint: backgroundAdvice };
+      yield { code: 'background-process', path, target: 'key', message, hint: backgroundAdvice };
     }
   }
 }

@@ -1,5 +1,6 @@
 /** Shares the time of a search among its phases, and collects what all their runs show. Pure: the `Lab` runs the stacks. */
 
+import { lenientPolicy, type Qualifier, qualifiersOf } from '../../base/qualifier.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { type Consistency, consistencies } from '../history/workloads/history.ts';
 import type { ReportedTopology } from '../topology.ts';
@@ -126,8 +127,8 @@ export class SearchEngine {
     }
   }
 
-  /** `passBlockers` are further reasons against a pass. */
-  verdict(passBlockers: readonly string[] = []): Verdict {
+  /** `qualifiers` are those that the engine cannot know: of the user's file, the stack and its topology. */
+  verdict(qualifiers: readonly Qualifier[] = [], policy = lenientPolicy): Verdict {
     const { deadline, selection, violations } = this.#options;
     const findings = [...this.#found.keys()];
     const sideBySide = this.#sideBySide;
@@ -143,14 +144,17 @@ export class SearchEngine {
       deadline,
       shard: selection.shard,
       stops,
-      passBlockers: [
-        ...passBlockers,
-        ...(sideBySide?.type === 'unexplained' ? [sideBySide.text] : []),
-        ...violations.unreported(findings).map((text) => `outside the trials, ${text}`),
-      ],
-      caveats: [
-        ...(sideBySide?.type === 'disturbed' ? sideBySide.failedChecks : []),
-        ...violations.secondary(findings).map((text) => `beside another check, ${text}`),
+      policy,
+      qualifiers: [
+        ...qualifiers,
+        ...qualifiersOf('unexplained-failure', [
+          ...(sideBySide?.type === 'unexplained' ? [sideBySide.text] : []),
+          ...violations.unreported(findings).map((text) => `outside the trials, ${text}`),
+        ]),
+        ...qualifiersOf('caveat', [
+          ...(sideBySide?.type === 'disturbed' ? sideBySide.failedChecks : []),
+          ...violations.secondary(findings).map((text) => `beside another check, ${text}`),
+        ]),
       ],
     });
   }

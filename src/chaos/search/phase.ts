@@ -6,6 +6,7 @@
  * stack, and removes moves to shrink a failure, so every list of moves must be a valid trial.
  */
 
+import type { Qualifier } from '../../base/qualifier.ts';
 import type { CallSequence } from '../result/call-sequence.ts';
 import type { CheckReport, Outcome } from '../result/result.ts';
 import type { Question } from '../result/write-comparison.ts';
@@ -118,14 +119,13 @@ export interface Wording<Move> {
 
 /** What a phase could not test. Each text includes its remedy. */
 export interface Limits {
-  /** Reasons against a pass. */
-  readonly passBlockers?: readonly string[];
+  /**
+   * `not-covered` is a reason against a pass, `untested` is what the phase cannot see or fail, and `caveat` is what it
+   * has left out or cannot decide.
+   */
+  readonly qualifiers: readonly Qualifier[];
   /** What the user must answer before the search can pass. */
   readonly questions?: readonly Question[];
-  /** What it cannot see or fail. */
-  readonly gaps?: readonly string[];
-  /** What it has left out or cannot decide. */
-  readonly caveats?: readonly string[];
   readonly sequences?: Exploration['extent']['sequences'];
 }
 

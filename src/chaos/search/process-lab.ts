@@ -16,6 +16,7 @@ import { parseObject } from '../../base/json-check.ts';
 import { noticeText } from '../../base/notice.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
 import { plainText } from '../../base/plain-text.ts';
+import { type Qualifier, rowOf } from '../../base/qualifier.ts';
 import type { Redactor } from '../../base/redactor.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
@@ -49,8 +50,8 @@ export interface LabOptions {
   /** Whether the evidence of a run that has passed is kept, too. */
   readonly keepsAll: boolean;
   readonly interrupted: AbortSignal;
-  /** Gets each different warning of the runs once. */
-  readonly warn: (text: string) => void;
+  /** Gets the line of each different warning and hint of the runs once, as soon as a run prints it. */
+  readonly warn: (line: string) => void;
 }
 
 const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`;
@@ -66,12 +67,14 @@ interface Stack {
   textOf(script: Script): string;
 }
 
-/** How `chaos run` begins a warning on standard error. */
-const warningPrefix = 'clusterctl: warning: ';
+/** How `chaos run` prints a qualifier without a place on standard error. */
+const printedQualifier = /^clusterctl: ((?:warning|hint): .*)$/;
 
 export class ProcessLab implements Lab {
   readonly slots: Slots;
   readonly violations = new Violations();
+  /** What the runs have reported about the stack. It may have duplicates. */
+  readonly qualifiers: Qualifier[] = [];
   subject: Subject;
   readonly #options: LabOptions;
   readonly #deadline: Deadline;
@@ -208,8 +211,12 @@ export class ProcessLab implements Lab {
       once(child, 'close'),
     ]).finally(() => interrupted.removeEventListener('abort', stop));
     const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
-    // Lint has already warned of the user's own file, of which a trial's scenario is a copy with other lines.
-    for (const text of result?.warnings ?? []) if (!text.startsWith(`${result?.file}:`)) this.#warnOnce(text);
+    for (const item of result?.qualifiers ?? []) {
+      const ofSearch = trialQualifier(item, result?.file ?? '');
+      if (ofSearch === null) continue;
+      this.qualifiers.push(ofSearch);
+      this.#warnOnce(noticeText(item));
+    }
     if (result !== undefined || interrupted.aborted) return result ?? null;
     throw new Error(
       `the process of a trial exited with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim() || 'if memory ran out, lower --jobs'}`,
@@ -221,7 +228,8 @@ export class ProcessLab implements Lab {
     const lines: string[] = [];
     for await (const line of createInterface({ input: errors })) {
       lines.push(line);
-      if (line.startsWith(warningPrefix)) this.#warnOnce(line.slice(warningPrefix.length));
+      const [, shown] = printedQualifier.exec(line) ?? [];
+      if (shown !== undefined) this.#warnOnce(shown);
     }
     return lines.join('\n');
   }
@@ -230,6 +238,16 @@ export class ProcessLab implements Lab {
     if (!this.#warnings.has(plainText(text))) this.#options.warn(text);
     this.#warnings.add(plainText(text));
   }
+}
+
+/**
+ * Returns what a qualifier of the trial in `file` means for the search. One with a place in that file is left out: lint
+ * has reported on the user's own file, and the steps are generated. The user cannot change their timing either.
+ */
+export function trialQualifier(item: Qualifier, file: string): Qualifier | null {
+  if (item.place === file || item.place?.startsWith(`${file}:`)) return null;
+  const { code, text, place } = item;
+  return { level: rowOf(code).isOfSteps ? 'hint' : item.level, code, text, place };
 }
 
 function withFailures(result: ScenarioResult, failures: readonly ScenarioResult[]): ScenarioResult {

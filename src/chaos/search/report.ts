@@ -3,6 +3,7 @@
 import { basename } from 'node:path';
 import { groupBy } from '../../base/group-by.ts';
 import { plainText } from '../../base/plain-text.ts';
+import { qualifierLine } from '../../base/qualifier.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
@@ -15,7 +16,7 @@ import { comparisonLines, questionLines } from '../result/write-comparison.ts';
 import { answersFlags, answersLine } from '../scenario/answers.ts';
 import { actionPhrase } from '../scenario/from-commands.ts';
 import { callGrid, commitLines } from './call-trials.ts';
-import { type Exploration, type Finding, rateText, type TrialResult, trialMarks } from './result.ts';
+import { type Exploration, type Finding, rateText, type TrialResult, trialMarks, warningsAndHints } from './result.ts';
 import { countsLine, totalsLines } from './totals.ts';
 import { notChecked } from './verdict.ts';
 
@@ -38,7 +39,8 @@ const style = `
 
 /** The page links to the evidence of runs, whose folders are beside it. */
 export function explorationHtml(result: Exploration): string {
-  const { project, outcome, seed, learned, summary, gaps, caveats, findings, trials } = result;
+  const { project, outcome, seed, learned, summary, findings, trials } = result;
+  const qualifiers = warningsAndHints(result);
   const platform = result.platform ?? result.scenarios[0]?.platform;
   const totals = totalsLines(result);
   const output = baselineLines(result);
@@ -69,8 +71,7 @@ ${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, 
 ${commits.length === 0 ? null : html`<pre>${commits.join('\n')}</pre>`}
 ${result.questions === undefined ? null : html`<h2>Open questions</h2>${result.questions.map((question) => html`<pre>${questionText(question)}</pre>`)}`}
 ${result.notes === undefined ? null : html`<h2>Notes</h2>${result.notes.map((note, at) => findingSection(note, findings.length + at, trials))}`}
-${gaps.length === 0 ? null : html`<h2>Out of reach</h2>${gaps.map((gap) => html`<pre>${gap}</pre>`)}`}
-${caveats.length === 0 ? null : html`<h2>Caveats</h2>${caveats.map((note) => html`<p>${note}</p>`)}`}
+${qualifiers.length === 0 ? null : html`<h2>Warnings and hints</h2>${qualifiers.map((item) => html`<pre>${qualifierLine(item)}</pre>`)}`}
 ${result.actions?.map((sequence) => html`<h2>The calls of ${actionPhrase(sequence.action)}</h2>${callDiagram(sequence)}${callGrid(sequence, trials)}${legend}`) ?? null}
 ${singlesSection(trials.filter(({ phase }) => phase === 'single'))}
 ${totals.length === 0 ? null : html`<h2>Checks</h2><pre>${totals.join('\n')}</pre>`}
@@ -147,7 +148,7 @@ function linked(evidence: string | null, content: Content): Content {
 
 /** The text is indented as code, in which nothing that a program has printed can become markup. */
 export function explorationMarkdown(result: Exploration): string {
-  const { project, gaps, caveats, outcome, learned, summary, findings, notes = [] } = result;
+  const { project, outcome, learned, summary, findings, notes = [] } = result;
   const found = [...findings, ...notes].flatMap((finding) => [findingLine(finding), ...detailLines(finding)]);
   const text = plainText(
     [
@@ -155,8 +156,7 @@ export function explorationMarkdown(result: Exploration): string {
       ...found,
       ...commitLines(result),
       ...(result.questions ?? []).map((question) => questionText(question)),
-      ...gaps,
-      ...caveats,
+      ...warningsAndHints(result).map(qualifierLine),
       ...totalsLines(result),
       ...baselineLines(result),
       summary,

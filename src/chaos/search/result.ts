@@ -1,6 +1,7 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
 
 import { counted } from '../../base/english.ts';
+import { type Qualifier, qualifierLine, textsOf } from '../../base/qualifier.ts';
 import type { CallPhase } from '../../faults/model/call.ts';
 import { etcdUseClauses } from '../etcd-uses.ts';
 import type { CallSequence } from '../result/call-sequence.ts';
@@ -17,9 +18,11 @@ export interface Exploration extends Totals {
   readonly version: 1;
   readonly name: string;
   readonly project: string;
-  /** What limits the search, such as servers that its faults do not reach. Each may have several lines. */
+  /** What qualifies the outcome. */
+  readonly qualifiers: readonly Qualifier[];
+  /** The texts of `out-of-reach` and `untested`, such as servers that no fault reaches. Each may have several lines. */
   readonly gaps: readonly string[];
-  /** What the check `atomic` has left out, and the default answers that it has used. */
+  /** The texts of `caveat`, such as what the check `atomic` has left out, and the default answers that it has used. */
   readonly caveats: readonly string[];
   readonly outcome: Outcome;
   readonly seed: number;
@@ -107,6 +110,18 @@ export interface TrialResult {
 
 export const trialMarks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
 
+/** Returns the list together with the released fields that are made from it. */
+export function qualifierFields(
+  qualifiers: readonly Qualifier[],
+): Pick<Exploration, 'qualifiers' | 'gaps' | 'caveats'> {
+  return { qualifiers, gaps: textsOf(qualifiers, 'out-of-reach', 'untested'), caveats: textsOf(qualifiers, 'caveat') };
+}
+
+/** Returns the warnings and hints. The summary has the blockers. */
+export function warningsAndHints({ qualifiers }: Pick<Exploration, 'qualifiers'>): readonly Qualifier[] {
+  return qualifiers.filter(({ level }) => level !== 'blocker');
+}
+
 export function rateText({ failures, runs, repeated }: Finding): string {
   return `${failures} of ${runs}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
 }
@@ -137,8 +152,7 @@ export function suitesOf({
   trials,
   outcome,
   summary,
-  gaps,
-  caveats,
+  qualifiers,
   questions = [],
   probes,
 }: Exploration): readonly ScenarioResult[] {
@@ -153,8 +167,7 @@ export function suitesOf({
       outcome,
       detail: [
         summary,
-        ...gaps,
-        ...caveats,
+        ...warningsAndHints({ qualifiers }).map(qualifierLine),
         ...questions.flatMap((question) => questionLines(question)),
         ...wrongAnswerLines(probes),
       ].join('\n'),

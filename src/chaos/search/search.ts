@@ -1,6 +1,7 @@
 /** A search, and how each kind of phase joins it. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
+import type { WarningPolicy } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { SequenceRow } from '../scenario/sequence-table.ts';
@@ -18,6 +19,7 @@ export interface SearchRequest extends LabOptions {
   readonly forMs: number;
   /** The folder for the scenarios that are found. */
   readonly out: string;
+  readonly policy: WarningPolicy;
   readonly findingsMax?: number | undefined;
   readonly shard?: Shard | undefined;
   /** What a Raft is steered through. */

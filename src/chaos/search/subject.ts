@@ -187,6 +187,8 @@ export function scenarioText(
   if (!isQuiet && awaitEtcd !== undefined && !document.has('awaitEtcd'))
     document.set('awaitEtcd', document.createNode(writtenAwaitEtcd(awaitEtcd), { flow: true }));
   for (const key of ['name', 'explore', 'steps', 'passwordsFrom', 'rounds']) document.delete(key);
+  // The search judges the warnings of all trials together.
+  document.delete('failOnWarnings');
   if (hasRaces) document.setIn(['explore', 'races'], 'true');
   const added = {
     cwd,

@@ -1,12 +1,21 @@
 /** Decides the outcome of a search. It passes only if every essential trial has passed, and nothing is in doubt. Pure. */
+
 import { basename } from 'node:path';
 import { counted, firstOf } from '../../base/english.ts';
+import {
+  preventsPass,
+  type Qualifier,
+  qualifier,
+  qualifiersOf,
+  underPolicy,
+  type WarningPolicy,
+} from '../../base/qualifier.ts';
 import { severest } from '../result/result.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
 import { type Essential, hasRun, isTried, isUnchecked } from './ledger.ts';
 import type { Failure } from './phase.ts';
-import { type Exploration, type Finding, sequencesText, type TrialResult } from './result.ts';
+import { type Exploration, type Finding, qualifierFields, sequencesText, type TrialResult } from './result.ts';
 import type { Shard } from './selection.ts';
 import type { Totals } from './totals.ts';
 
@@ -17,6 +26,7 @@ export type Verdict = Totals &
     | 'outcome'
     | 'summary'
     | 'extent'
+    | 'qualifiers'
     | 'gaps'
     | 'caveats'
     | 'findings'
@@ -36,9 +46,9 @@ interface Searched {
   readonly shard: Shard | undefined;
   /** What has ended the search before its deadline. */
   readonly stops: readonly string[];
-  readonly passBlockers: readonly string[];
-  /** Are shown beside those of the phases. */
-  readonly caveats: readonly string[];
+  /** They come before those of the phases. */
+  readonly qualifiers: readonly Qualifier[];
+  readonly policy: WarningPolicy;
 }
 
 /** The detail of a trial that the search has not reached. */
@@ -56,8 +66,8 @@ export function verdictOf({
   deadline,
   shard,
   stops,
-  passBlockers,
-  caveats,
+  qualifiers: given,
+  policy,
 }: Searched): Verdict {
   const findings = [...found.keys()].filter(({ isNote }) => !isNote);
   const notes = [...found.keys()].filter(({ isNote }) => isNote);
@@ -70,15 +80,18 @@ export function verdictOf({
   const problems = [...stops, ...drivers.flatMap(({ problem }) => problem ?? [])];
   const enoughMs = unreached.length > 0 && problems.length === 0 ? enoughMsOf(drivers, deadline) : undefined;
   const limits = drivers.map(({ phase, ledger }) => phase.limits?.(ledger.entries));
-  const limitsOf = (kind: 'passBlockers' | 'gaps' | 'caveats') => limits.flatMap((limit) => limit?.[kind] ?? []);
   const [sequences] = limits.flatMap((limit) => limit?.sequences ?? []);
   const questions = limits.flatMap((limit) => limit?.questions ?? []);
-  const blockers = [
-    ...(questions.length === 0 ? [] : [counted(questions.length, 'open question')]),
-    ...problems,
-    ...passBlockers,
-    ...new Set(limitsOf('passBlockers')),
-  ];
+  const known = underPolicy(
+    [
+      ...(questions.length === 0 ? [] : [qualifier('open-question', counted(questions.length, 'open question'))]),
+      ...qualifiersOf('search-stopped', problems),
+      ...given,
+      ...limits.flatMap((limit) => limit?.qualifiers ?? []),
+    ],
+    policy,
+  );
+  const blockers = preventingTexts(known, policy);
   const futile = findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText);
   const late = drivers.flatMap((driver) => driver.important ?? []);
   const advice = enoughMs === undefined ? [] : [adviceText(enoughMs, late.length > 0)];
@@ -86,7 +99,8 @@ export function verdictOf({
     `${counted(late.length, 'election sequence')} did not run for lack of time: --for ${forText(enoughMsOf(drivers, deadline, true))} should run each once`;
   const lateLines = late.length > 0 && problems.length === 0 ? [lateText()] : [];
   const unreachedText = [`essential, but without a verdict: ${firstOf(unreached, namesMax)}`, ...advice].join(': ');
-  const objections = [...blockers, ...(unreached.length === 0 ? [] : [unreachedText]), ...futile];
+  const ofEssentials = [...(unreached.length === 0 ? [] : [unreachedText]), ...futile];
+  const objections = [...blockers, ...ofEssentials];
   const sentences = (listedMax: number): readonly string[] => [
     ...(shard ? [`This is shard ${shard.index}/${shard.count}.`] : []),
     ...drivers.flatMap(({ phase, ledger }) => phase.wording.summary(ledger.entries, listedMax)),
@@ -124,8 +138,7 @@ export function verdictOf({
       ...(sequences && { sequences }),
     },
     ...(enoughMs !== undefined && { enoughMs }),
-    gaps: [...new Set(limitsOf('gaps'))],
-    caveats: [...caveats, ...limitsOf('caveats')],
+    ...qualifierFields([...known, ...qualifiersOf('essential-trial', ofEssentials)]),
     timeSpent: deadline.timeSpent(),
     findings,
     ...(questions.length > 0 && { questions }),
@@ -135,6 +148,15 @@ export function verdictOf({
       .map(([{ file }, { ran }]) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
     trials: drivers.flatMap(trialsOf),
   };
+}
+
+/** Returns the text of each blocker, and one text for all warnings that prevent a pass. */
+function preventingTexts(qualifiers: readonly Qualifier[], policy: WarningPolicy): readonly string[] {
+  const preventing = qualifiers.filter((item) => preventsPass(item, policy));
+  const blockers = preventing.filter(({ level }) => level === 'blocker').map(({ text }) => text);
+  const codes = [...new Set(preventing.filter(({ level }) => level === 'warning').map(({ code }) => code))];
+  if (codes.length === 0) return blockers;
+  return [...blockers, `failOnWarnings is set: remove the cause of ${codes.join(', ')}, or use acceptWarnings`];
 }
 
 function isWaiting({ entries }: Essential): boolean {

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { formatProblem } from '../../base/files/problem.ts';
 import { warning } from '../../base/notice.ts';
+import { mergedPolicy } from '../../base/qualifier.ts';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -55,6 +56,7 @@ import { remoteFlags } from '../remote-flags.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
 import { tableLines } from '../table.ts';
+import { policyOf, warningFlags } from '../warning-flags.ts';
 import { clusterFlags, readScenarios } from './chaos-lint.ts';
 import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-run.ts';
 
@@ -80,6 +82,7 @@ const ownFlags = {
     shard: taking('I/N', valueFlag('Try only this part of the plan, such as 2/5', parseShard)),
     plan: switchFlag('Run without faults, and only print the trials'),
     seed: runFlags.seed,
+    ...warningFlags,
   }),
   recovery: { ...scenarioFlags.recovery, summary: 'Recovery from faults (default etcd with an application)' },
   // They are known only to be refused with the reason.
@@ -171,13 +174,14 @@ async function search(
     keepsAll: flags.report !== null,
     forMs: flags.plan ? 0 : (flags.for ?? forDefaultMs),
     jobs: flags.plan ? 1 : flags.jobs,
+    policy: mergedPolicy(scenario.policy, policyOf(flags)),
     findingsMax: flags['max-findings'] ?? undefined,
     shard: flags.shard ?? undefined,
     interrupted: interrupted.signal,
     sequences: readSequences(examplesFolder),
     listener: screen,
     mayCall: async (topology) => consent.allows(await calledHosts(topology, consent.known)),
-    warn: (text) => screen.warn(text),
+    warn: (line) => screen.warn(line),
   }).finally(() => screen.close());
   if (explored.ok && !(flags.plan && explored.value.timeSpent !== undefined)) {
     conclude(explored.value, redactor, folder, screen, flags);

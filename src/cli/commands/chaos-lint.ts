@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { formatProblem, noticeOf } from '../../base/files/problem.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { isWarning, type Warning, warning } from '../../base/notice.ts';
+import type { Qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { errorsAndWarnings } from '../../chaos/runner/lint/lint.ts';
@@ -68,11 +69,11 @@ async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<
 
   const { setup, steps } = read.value.scenario;
   const problems = await errorsAndWarnings(read.value.scenario, file, flags);
-  const warnings = [...shareWarnings(file, [...setup, ...steps]), ...problems.map(noticeOf).filter(isWarning)];
-  reportAll(warnings, complain);
+  const qualifiers = [...shareWarnings(file, [...setup, ...steps]), ...problems.map(noticeOf).filter(isWarning)];
+  reportAll(qualifiers, complain);
 
   const errors = problems.filter(({ severity }) => severity === 'error');
-  return errors.length === 0 ? ok({ ...read.value, warnings }) : err(errors.map(formatProblem));
+  return errors.length === 0 ? ok({ ...read.value, qualifiers }) : err(errors.map(formatProblem));
 }
 
 function openEndWarnings({ file, scenario }: ScenarioFile): readonly Warning[] {
@@ -80,7 +81,7 @@ function openEndWarnings({ file, scenario }: ScenarioFile): readonly Warning[] {
   return openFaults(scenario.steps).map(({ line }) => warning(text, `${file}:${line}`));
 }
 
-function shareWarnings(file: string, steps: readonly Step[]): Warning[] {
+function shareWarnings(file: string, steps: readonly Step[]): Qualifier[] {
   return steps.flatMap(({ action, line }) => {
     if ('steps' in action) return shareWarnings(file, action.steps);
     const found = action.type === 'fault' ? bareShareWarning(action.command, action.text.split(' ')) : null;

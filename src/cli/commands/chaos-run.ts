@@ -19,6 +19,7 @@ import { printResult, wantsJson } from '../output.ts';
 import { type Played, play } from '../scenario-play.ts';
 import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
+import { policyOf, warningFlags } from '../warning-flags.ts';
 import { clusterFlags, readScenarios, scenarioFilesAt } from './chaos-lint.ts';
 
 export const exitCodes: Readonly<Record<Outcome, number>> = {
@@ -39,6 +40,7 @@ export const ownFlags = {
   'until-fail': switchFlag('Repeat until a round fails'),
   'fail-fast': switchFlag('End the steps at the first violation'),
   linger: durationFlag('With --fail-fast: watch a late probe this much longer'),
+  ...warningFlags,
   ...scenarioFlags,
   report: textFlag('Keep all evidence in this folder', { type: 'folders' }),
   'discard-data': switchFlag('Leave the data directories out of the evidence'),
@@ -95,6 +97,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
       const last = await play(file, {
         seed,
         flags: ofCluster,
+        policy: policyOf(flags),
         failsFast: flags['fail-fast'],
         lingerMs: flags.linger ?? 0,
         discardsData: flags['discard-data'],

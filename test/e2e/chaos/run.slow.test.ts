@@ -275,7 +275,7 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     const text = 'cluster: { members: 1 }\nrun: echo mine > unkept/data; exit 4\nload: false\nsteps: [{ wait: 1h }]';
     const run = chaos('run', write('unkept.yaml', text), '--report', 'unkept', '--junit', 'unkept.xml');
     expect((await run.ended).code, run.stderr).toBe(1);
-    expect(run.stderr).toMatch(/^clusterctl: warning: cannot copy the data directories into the evidence: .+\n$/);
+    expect(run.stderr).toMatch(/^clusterctl: hint: cannot copy the data directories into the evidence: .+\n$/);
     expect(resultIn('unkept').outcome).toBe('failed');
     expect(existsSync(join(folder, 'unkept.xml'))).toBe(true);
     expect(readFileSync(join(folder, 'unkept', 'data'), 'utf8')).toBe('mine\n');

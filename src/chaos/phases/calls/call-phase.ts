@@ -1,6 +1,7 @@
 /** The phase of a search that fails each call of one action in turn. Pure. */
 
 import type { Clock } from '../../../base/ports.ts';
+import { qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import type { Bypass } from '../../../faults/links/bypasses.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
 import { delayMaxMs, formatMs } from '../../../faults/model/words.ts';
@@ -222,8 +223,12 @@ export class CallPhase implements LivePhase<CallMove> {
       },
     );
     const gaps = this.#gaps();
-    const passBlockers = gaps.length === 0 ? [] : ['the sweep could not see or fail all calls'];
-    return { passBlockers, questions, gaps: [...gaps, ...overwriteGaps(entries)], caveats: this.#caveats() };
+    const qualifiers = [
+      ...(gaps.length === 0 ? [] : [qualifier('not-covered', 'the sweep could not see or fail all calls')]),
+      ...qualifiersOf('untested', [...gaps, ...overwriteGaps(entries)]),
+      ...qualifiersOf('caveat', this.#caveats()),
+    ];
+    return { qualifiers, questions };
   }
 
   #review(): void {

@@ -1,11 +1,13 @@
 /** Proposes the trials of the clusters under test, and keeps what their failovers have shown. Pure. */
+
 import { groupBy } from '../../../base/group-by.ts';
 import type { Random } from '../../../base/ports.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { typicalFailoverMs } from '../../../faults/elections/election-time.ts';
 import { isEtcd, isRaft } from '../../../supervisor/participant.ts';
 import type { ScenarioResult, StepResult } from '../../result/result.ts';
 import { type Scenario, stormPattern } from '../../scenario/scenario.ts';
-import type { Limits, Proposal } from '../../search/phase.ts';
+import type { Proposal } from '../../search/phase.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import { type TestedCluster, testedClusters } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
@@ -164,7 +166,7 @@ export class ClusterPlan {
     return offered.filter((entry) => !isHeld(entry) && (!holdsOthers || entry.essential !== undefined));
   }
 
-  limits(entries: readonly FaultEntry[]): Required<Pick<Limits, 'passBlockers' | 'gaps' | 'caveats'>> {
+  qualifiers(entries: readonly FaultEntry[]): readonly Qualifier[] {
     const missed = entries.filter(({ hasMissed }) => hasMissed);
     const cutShort = missed.filter(({ trial: [move] }) => move?.type === 'storm');
     const unreached = missed.flatMap(({ trial, detail }) =>
@@ -180,17 +182,20 @@ export class ClusterPlan {
         !this.#failoversMs.has(name) &&
         entries.some((entry) => entry.outcome === 'passed' && measuredIn(entry).includes(name)),
     );
-    return {
-      passBlockers: unproven.map((name) => `${name} never failed over within explore.hold: raise it, or remove it`),
-      gaps: [...[...this.#gaps.values()].flat(), ...this.#sequenceGaps],
-      caveats: [
+    return [
+      ...qualifiersOf(
+        'not-covered',
+        unproven.map((name) => `${name} never failed over within explore.hold: raise it, or remove it`),
+      ),
+      ...qualifiersOf('untested', [...[...this.#gaps.values()].flat(), ...this.#sequenceGaps]),
+      ...qualifiersOf('caveat', [
         ...this.#sequenceCaveats,
         ...unreached,
         ...this.#shortfalls.values(),
         ...this.#unreplaced.values(),
         ...cutShort.map(({ detail }) => `the storm ended early: ${detail}`),
-      ],
-    };
+      ]),
+    ];
   }
 }
 

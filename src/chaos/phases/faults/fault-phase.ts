@@ -1,5 +1,6 @@
 import { listed } from '../../../base/english.ts';
 import type { Random } from '../../../base/ports.ts';
+import { qualifiersOf } from '../../../base/qualifier.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { groupUses } from '../../etcd-uses.ts';
 import { operationsPattern, type Scenario } from '../../scenario/scenario.ts';
@@ -194,27 +195,26 @@ export class FaultPhase implements BatchPhase<Move> {
 
   limits(entries: readonly FaultEntry[]): Limits {
     const leftOut = this.#leftOutOperations ?? [];
-    const { passBlockers, gaps, caveats } = this.#clusters.limits(entries);
     const steered = entries.filter(isElectionSequence);
     const countOf = (some: readonly FaultEntry[]) =>
       new Set(some.map(({ trial }) => sequencesIn(trial)[0]?.words)).size;
     const reached = countOf(steered.filter(({ outcome }) => outcome === 'passed' || outcome === 'failed'));
     return {
       ...(steered.length > 0 && { sequences: { planned: countOf(steered), reached } }),
-      gaps,
-      passBlockers: [
-        ...passBlockers,
-        ...(this.#unverifiedCut === undefined ? [] : [this.#unverifiedCut]),
-        ...etcdPassBlockers(this.#options.scenario, entries),
-      ],
-      caveats: [
-        ...caveats,
-        ...etcdCaveats(this.#options.scenario, this.#topology, entries),
-        ...(leftOut.length === 0 ? [] : [`the trial of routine operations leaves out ${listed(leftOut, 'and')}`]),
-        ...entries
-          .filter(({ trial, hasMissed }) => hasMissed && (isOperations(trial) || disasterOf(trial) !== undefined))
-          .map(({ trial, detail }) => `${trialWords(trial)} was not tried: ${detail}`),
-        ...this.#slowReconnects.values(),
+      qualifiers: [
+        ...this.#clusters.qualifiers(entries),
+        ...qualifiersOf('not-covered', [
+          ...(this.#unverifiedCut === undefined ? [] : [this.#unverifiedCut]),
+          ...etcdPassBlockers(this.#options.scenario, entries),
+        ]),
+        ...qualifiersOf('caveat', [
+          ...etcdCaveats(this.#options.scenario, this.#topology, entries),
+          ...(leftOut.length === 0 ? [] : [`the trial of routine operations leaves out ${listed(leftOut, 'and')}`]),
+          ...entries
+            .filter(({ trial, hasMissed }) => hasMissed && (isOperations(trial) || disasterOf(trial) !== undefined))
+            .map(({ trial, detail }) => `${trialWords(trial)} was not tried: ${detail}`),
+          ...this.#slowReconnects.values(),
+        ]),
       ],
     };
   }

@@ -1,3 +1,4 @@
+import { qualifiersOf } from '../../../base/qualifier.ts';
 import { groupOf, type Participant } from '../../../supervisor/participant.ts';
 import type { DiskResult } from '../../result/disk-result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
@@ -85,7 +86,8 @@ export class PowerPhase implements BatchPhase<Cut> {
         : [
             `${this.#snapshots.process} lost no power during a snapshot, because the run that lists those file calls ended early`,
           ];
-    return { passBlockers: this.#passBlockers, gaps: [...untestedGaps(this.#observed), ...unlisted] };
+    const untested = qualifiersOf('untested', [...untestedGaps(this.#observed), ...unlisted]);
+    return { qualifiers: [...qualifiersOf('not-covered', this.#passBlockers), ...untested] };
   }
 
   improvise(): null {

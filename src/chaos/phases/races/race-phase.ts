@@ -1,6 +1,7 @@
 /** The phase of a search that overlaps two executions of its actions. Pure. */
 
 import type { Clock } from '../../../base/ports.ts';
+import { qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { backgroundLines } from '../../atomic/background.ts';
 import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
 import type { Profile } from '../../call-sites.ts';
@@ -108,20 +109,20 @@ export class RacePhase implements LivePhase<RaceMove> {
   limits(entries: readonly Entry<RaceMove>[]): Limits {
     const isUnchecked =
       this.#scenario.expect.checks.length === 0 && entries.some(({ outcome }) => outcome === 'passed');
-    return {
-      passBlockers: [
+    const qualifiers = [
+      ...qualifiersOf('not-covered', [
         ...(this.#unheld ?? []).map(
           (name) => `no race of ${actionPhrase(name)} was tried, because it waits for no write`,
         ),
         ...(this.#unread.length === 0 ? [] : ['the races could not compare all writes']),
-      ],
-      gaps: this.#unread,
-      questions: distinctQuestions(this.#questions),
-      caveats: [
+      ]),
+      ...qualifiersOf('untested', this.#unread),
+      ...[
         ...this.#notes,
         ...(isUnchecked ? ['a lost update with two different values shows only with an expect'] : []),
-      ].map((note) => `races: ${note}`),
-    };
+      ].map((note) => qualifier('caveat', `races: ${note}`)),
+    ];
+    return { qualifiers, questions: distinctQuestions(this.#questions) };
   }
 
   termsOf({ action, site: { call }, overlap }: RaceMove): Terms {

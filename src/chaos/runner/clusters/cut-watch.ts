@@ -17,7 +17,6 @@ export class CutWatch implements Check {
   readonly #context: StepContext;
   readonly #leave: () => void;
   readonly #watches: Promise<void>[] = [];
-  readonly #warnedClusters = new Set<string>();
   /** Aborts when the faults on links change. */
   #period = new AbortController();
 
@@ -107,9 +106,8 @@ export class CutWatch implements Check {
   }
 
   #warn(cluster: string): void {
-    if (this.#warnedClusters.has(cluster)) return;
-    this.#warnedClusters.add(cluster);
-    this.#context.warn(
+    this.#context.qualify(
+      'partial-fault',
       `a member of ${cluster} does not use its own address for a peer, so faults can hit the wrong links: resolve peers by id from CLUSTERCTL_PORT_NAME, or use the tap, which needs Linux`,
     );
   }

@@ -1,5 +1,7 @@
 /** Carries out the steps that are about single members of a Raft: `names`, a wait for a state, `writes` and `reads`. */
+
 import { listed } from '../../../base/english.ts';
+import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { MemberReports } from '../../../faults/elections/contest.ts';
 import { timerMax } from '../../../faults/elections/election.ts';
@@ -96,7 +98,7 @@ export class MemberSteps {
   }
 
   /** A state that is not reached makes the step inconclusive, because the steps after it would prove nothing. */
-  async carryOut(action: MemberAction): Promise<MemberResult & { readonly warning?: string }> {
+  async carryOut(action: MemberAction): Promise<MemberResult & { readonly warning?: Qualifier }> {
     const done = await this.#do(action);
     if (!done.ok) return { outcome: 'inconclusive', detail: `not reached: ${done.error}` };
     const { observed: own = action.type === 'writes' ? done.value.detail : undefined } = done.value;
@@ -105,7 +107,7 @@ export class MemberSteps {
     return {
       outcome: 'passed',
       ...done.value,
-      ...(warning && { warning }),
+      ...(warning && { warning: qualifier('doubtful-step', warning) }),
       ...(clauses.length > 0 && { observed: clauses.join(', ') }),
     };
   }

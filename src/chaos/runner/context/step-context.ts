@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Scope } from '../../../base/expand.ts';
 import type { Clock } from '../../../base/ports.ts';
+import type { QualifierCode } from '../../../base/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { ShellPlace } from '../../../base/shell.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
@@ -47,8 +48,8 @@ export interface StepContextOptions {
   readonly faults?: FaultWatch;
   /** Whether the first violation aborts `interrupted`. */
   readonly failsFast?: boolean;
-  /** Shows a warning at once. `line` is that of its cause in the scenario. */
-  readonly warn?: (text: string, line?: number) => void;
+  /** Adds a qualifier to the run, and shows it at once. `line` is that of its cause in the scenario. */
+  readonly qualify?: (code: QualifierCode, text: string, line?: number) => void;
 }
 
 export class StepContext {
@@ -73,6 +74,7 @@ export class StepContext {
   actionVariables: Readonly<Record<string, string>> = {};
   readonly #violated = new AbortController();
   readonly #options: StepContextOptions;
+  readonly #qualified = new Set<string>();
   readonly #programs = new Set<Program>();
   /** How many programs of each name there have been. */
   readonly #started = new Map<string, number>();
@@ -89,7 +91,7 @@ export class StepContext {
       options.scenario.cluster.readyWithinMs,
       this.interrupted,
       this.clock,
-      (text) => this.warn(text),
+      (text) => this.qualify('slow-start', text),
     );
     this.isFair = options.scenario.isFair;
     this.awaitsEtcd = options.scenario.awaitEtcd !== undefined;
@@ -103,8 +105,11 @@ export class StepContext {
     return this.#options.failsFast === true;
   }
 
-  warn(text: string, line?: number): void {
-    this.#options.warn?.(text, line);
+  /** The same code, text and line count once, as in a repeated step. */
+  qualify(code: QualifierCode, text: string, line?: number): void {
+    const key = JSON.stringify([code, text, line]);
+    if (!this.#qualified.has(key)) this.#options.qualify?.(code, text, line);
+    this.#qualified.add(key);
   }
 
   /** Call this as soon as a check is certain to fail. */

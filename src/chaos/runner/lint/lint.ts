@@ -95,13 +95,10 @@ export async function errorsAndWarnings(
     ...scenario.problemsOf([...atomicComplaints(scenario, scope, plannedEnvironment(plan.value))]),
     ...scenario.problemsOf(scriptComplaints(scenario)),
     ...requestVariableProblems(scenario, plan.value),
-    ...scenario
-      .problemsOf([
-        ...referenceWarnings(scenario, scope),
-        ...scriptWarnings(scenario),
-        ...slashWarnings(scenario.probes),
-      ])
-      .map((problem): Problem => ({ ...problem, severity: 'warning' })),
+    ...[...referenceWarnings(scenario, scope), ...scriptWarnings(scenario), ...slashWarnings(scenario.probes)].flatMap(
+      ({ code, ...complaint }) =>
+        scenario.problemsOf([complaint]).map((problem): Problem => ({ ...problem, severity: 'warning', code })),
+    ),
   ];
   if (remote === undefined) return withReferences([...flagComplaints(scenario, options)], contents);
   const local = participants.flatMap((participant) => (isEtcd(participant) ? [] : selectorsOf(participant)));

@@ -62,7 +62,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
   return {
     groups,
     async start() {
-      for (const warning of await (await create()).start()) context.warn(warning);
+      for (const text of await (await create()).start()) context.qualify('ambiguous-response', text);
       hasStarted = true;
     },
     async tryWrites(members) {

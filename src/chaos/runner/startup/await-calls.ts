@@ -50,7 +50,7 @@ function warnIfSilent(name: string, scenario: Scenario, context: StepContext): v
   const advice = 'give it a ready check, or remove it from awaitCalls';
   const message = `awaitCalls: ${name} has neither made nor received a call, so faults may miss it (${advice})`;
   const [problem] = scenario.problemsOf([{ path: ['awaitCalls'], target: 'key', message }]);
-  context.warn(message, problem?.line);
+  context.qualify('silent-process', message, problem?.line);
 }
 
 export function* awaitCallsComplaints(

@@ -1,6 +1,8 @@
 /** The steps `run` and `etcdctl`. */
+
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { qualifier } from '../../../base/qualifier.ts';
 import { ok, type Result } from '../../../base/result.ts';
 import { parseShell } from '../../../base/shell-syntax.ts';
 import { shellWord } from '../../../base/shell-word.ts';
@@ -56,7 +58,7 @@ export async function runCommandStep(
     ...(userFlag.test(ownWords) && { ETCDCTL_USER: undefined }),
   });
   if (hasEndpoints || usesService) return done;
-  if (endpoints === '') return { ...done, warning: defaultAddressWarning };
+  if (endpoints === '') return { ...done, warning: qualifier('default-endpoint', defaultAddressWarning) };
   if (done.outcome === 'passed' || task.on !== undefined) return done;
   const { minority } = sidesOf(await context.poll());
   const advice = `it may have asked ${minority.join(' or ')}, which is cut off: add on: majority to the step`;
@@ -90,5 +92,6 @@ async function runCommand(
   };
   if (done.outcome !== 'passed' || !program.hadLeftovers || explainsLeftovers(command)) return done;
 
-  return { ...done, warning: `a background process was terminated when this step ended (${backgroundAdvice})` };
+  const text = `a background process was terminated when this step ended (${backgroundAdvice})`;
+  return { ...done, warning: qualifier('background-process', text) };
 }

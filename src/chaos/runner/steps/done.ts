@@ -1,5 +1,7 @@
 /** The result of one step, before it has its place among the results of the scenario. */
+
 import { invariant } from '../../../base/assert.ts';
+import type { Qualifier } from '../../../base/qualifier.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { judge } from '../judge.ts';
@@ -18,7 +20,7 @@ export interface Done extends Verdict {
   /** When the last of them was injected. */
   readonly injectedMs?: number;
   /** Why the step may have done less than it says. The run reports it with the step's line. */
-  readonly warning?: string;
+  readonly warning?: Qualifier;
 }
 
 /** Returns the result of a step that has run out of time. */

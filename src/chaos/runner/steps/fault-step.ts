@@ -45,7 +45,6 @@ export class FaultSteps {
    * they can.
    */
   readonly #chosen = new Set<string>();
-  readonly #warnings = new Set<string>();
 
   constructor(context: StepContext, tools: FaultStepTools) {
     this.#context = context;
@@ -172,10 +171,8 @@ export class FaultSteps {
   }
 
   async #warnOfUnreached(processes: readonly string[]): Promise<void> {
-    for (const text of await this.#context.run.unreachedVariables(processes)) {
-      if (!this.#warnings.has(text)) this.#context.warn(text);
-      this.#warnings.add(text);
-    }
+    for (const text of await this.#context.run.unreachedVariables(processes))
+      this.#context.qualify('partial-fault', text);
   }
 
   /**

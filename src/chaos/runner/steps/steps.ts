@@ -54,8 +54,6 @@ export class StepRunner {
   readonly #rechecks: Rechecks;
   readonly #overlaps = new Overlaps();
   readonly #elections = new CountedElections();
-  /** The warnings so far with their lines, so that a repeated step warns once. */
-  readonly #warned = new Set<string>();
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
   readonly #lasting = new Set<Promise<void>>();
@@ -247,9 +245,11 @@ export class StepRunner {
     const done = await (isOnAll
       ? this.#context.faults.asOne(text.replace('fault ', ''), () => this.#do(task))
       : this.#doOrExamine(task));
-    this.#warnOnce(done.warning, line);
-    if (task.type === 'wait' && task.until === 'new-leader' && done.outcome === 'passed')
-      this.#warnOnce(this.#elections.count(this.#context.run.observer.observation()), line);
+    if (done.warning !== undefined) this.#context.qualify(done.warning.code, done.warning.text, line);
+    if (task.type === 'wait' && task.until === 'new-leader' && done.outcome === 'passed') {
+      const reused = this.#elections.count(this.#context.run.observer.observation());
+      if (reused !== undefined) this.#context.qualify('reused-election', reused, line);
+    }
     const endMs = done.healsMs ?? this.#clock.monotonicMs() + expectWithinMs;
     const answers = done.outcome === 'passed' ? await checkAnswers(expect, this.#context, endMs) : [];
     if (this.#context.interrupted.aborted) return;
@@ -282,15 +282,9 @@ export class StepRunner {
       this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
   }
 
-  #warnOnce(text: string | undefined, line: number): void {
-    if (text === undefined || this.#warned.has(`${line} ${text}`)) return;
-    this.#warned.add(`${line} ${text}`);
-    this.#context.warn(text, line);
-  }
-
   #checkOverlaps(step: FaultStep, faults: readonly string[]): void {
     const warning = this.#overlaps.warningFor(step);
-    if (warning !== null) this.#context.warn(warning);
+    if (warning !== null) this.#context.qualify('missed-overlap', warning);
     const healed = Promise.all(faults.map((id) => this.#context.faults.healed(id)));
     void healed.then(() => this.#overlaps.ended(step, this.#clock.monotonicMs()));
   }

@@ -13,6 +13,7 @@ import { raftLimitMs, termGaps } from '../../../../src/chaos/tested-clusters.ts'
 import type { Topology } from '../../../../src/chaos/topology.ts';
 import { bundledEtcd, liveMember, liveProcess } from '../../../support/participants.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
+import { byCode } from '../limits.ts';
 import { call, scenarioOf, shop } from './shop.ts';
 
 const raft: Topology = {
@@ -53,7 +54,7 @@ async function planned(topology: Topology, text = '', isSpared = false) {
     urgent,
     storm,
     words: urgent.map(({ trial }) => trialWords(trial)),
-    limits: () => phase.limits(entries),
+    limits: () => byCode(phase.limits(entries)),
     next: (offered = ledger.waiting) =>
       phase.batchOf({ entries, offered: offered as readonly FaultEntry[], running: [] }, 600_000),
     stormSteps: () => JSON.stringify(phase.scriptOf(storm?.trial ?? []).steps),
@@ -157,12 +158,12 @@ describe('the essential trials of a cluster', () => {
   it('tell a Raft over UDP which trials it does not get, and do not advise it to use the tap', async () => {
     const udpUsers = raft.participants.map(({ name }) => name);
     const overUdp = await planned({ ...raft, calls: [], udpUsers }, '');
-    const gap = overUdp.limits().gaps?.[0];
+    const gap = overUdp.limits().gaps[0];
     expect(gap).toMatch(/UDP.*no failover check under a partition, no election sequence, and only restarts in a storm/);
     expect(gap).not.toMatch(/use the tap|CLUSTERCTL_PORT/);
 
     const alsoOverTcp = await planned({ ...raft, udpUsers }, '');
-    expect(alsoOverTcp.limits().gaps?.join()).not.toContain('UDP');
+    expect(alsoOverTcp.limits().gaps.join()).not.toContain('UDP');
   });
 
   it.each<[Topology, number | null, readonly string[]]>([

@@ -9,6 +9,7 @@ import { learnedText } from '../../../../src/chaos/search/result.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { type EtcdUse, scratchKeys } from '../../../../src/faults/model/etcd-use.ts';
 import { etcdUse } from '../../../support/etcd-use.ts';
+import { byCode } from '../limits.ts';
 import { call, faultPhaseOf, scenarioOf, shop } from './shop.ts';
 
 const isolations = (time: string) =>
@@ -22,7 +23,7 @@ async function planned(use: Partial<EtcdUse>, text = 'load: false') {
   const topology = { ...shop, calls: [call('web', 'etcd2')], etcdUses: [etcdUse('web', use)] };
   ledger.add(await phase.propose(topology));
   const urgent = ledger.urgent as readonly FaultEntry[];
-  const { caveats } = phase.limits(urgent);
+  const { caveats } = byCode(phase.limits(urgent));
   return { phase, ledger, topology, urgent, caveats, words: urgent.map(({ trial }) => trialWords(trial)) };
 }
 
@@ -82,7 +83,7 @@ it.each([
   ['cluster: { members: 3 }', 0],
 ])('without a scratch key, "%s" leaves %i reasons against a pass', async (text, count) => {
   const { phase, urgent } = await planned({ features: ['watch'], coveredKeys: scratchKeys }, text);
-  expect(phase.limits(urgent).passBlockers ?? []).toHaveLength(count);
+  expect(byCode(phase.limits(urgent)).passBlockers).toHaveLength(count);
 });
 
 it('plans the same faults whether or not a connection is still open', () => {
@@ -116,7 +117,9 @@ it.each([
 ])('with %i watch events, says of %i trials that no watched key changed', async (seen, count) => {
   const { phase, urgent } = await planned({ features: ['watch'] });
   const checks = [{ name: 'watches and leases', coverage: [{ what: 'watch events', phase: 'run', seen }] }] as const;
-  expect(phase.limits(urgent.map((entry) => ({ ...entry, outcome: 'passed', checks }))).caveats).toHaveLength(count);
+  expect(byCode(phase.limits(urgent.map((entry) => ({ ...entry, outcome: 'passed', checks })))).caveats).toHaveLength(
+    count,
+  );
 });
 
 it.each([

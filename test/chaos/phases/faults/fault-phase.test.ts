@@ -239,6 +239,7 @@ describe('a search', () => {
       version: 1,
       name: 'explore',
       project: 'shop',
+      qualifiers: [],
       caveats: [],
       gaps: [],
       outcome,

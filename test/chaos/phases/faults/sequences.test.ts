@@ -23,6 +23,7 @@ import type { Topology } from '../../../../src/chaos/topology.ts';
 import type { ClusterTraits } from '../../../../src/supervisor/config/clusters.ts';
 import { liveMember } from '../../../support/participants.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
+import { byCode } from '../limits.ts';
 import { call, scenarioOf, shop } from './shop.ts';
 
 const examples = join(import.meta.dirname, '../../../../examples/chaos');
@@ -66,7 +67,7 @@ async function planned(topology: Topology, text = '', isSpared = false) {
   const varied = entries().filter((entry) => placeOf(entry) === 'variation');
   const steered = entries().filter((entry) => isElectionSequence(entry) && !varied.includes(entry));
   const names = steered.map(({ trial }) => sequencesIn(trial)[0]?.file.scenario.name);
-  return { phase, ledger, entries, steered, varied, names, limits: () => phase.limits(entries()) };
+  return { phase, ledger, entries, steered, varied, names, limits: () => byCode(phase.limits(entries())) };
 }
 
 describe('the sequences that change members or transfer the leadership', () => {
@@ -113,7 +114,7 @@ describe('the sequences that change members or transfer the leadership', () => {
     async (_, topology, text, expected, gaps) => {
       const { names, limits } = await planned(topology, text);
       expect(changing.filter((name) => names.includes(name))).toEqual(expected);
-      expect(limits().gaps?.filter((gap) => gap.includes('are not tried on'))).toEqual(gaps);
+      expect(limits().gaps.filter((gap) => gap.includes('are not tried on'))).toEqual(gaps);
     },
   );
 
@@ -163,7 +164,7 @@ describe('the election sequences of a search', () => {
   ])('on the members %s are all but %j', async (members, leftOut, reason) => {
     const { names, limits } = await planned(raftOf(members), 'load: { workload: register, client: x }');
     expect(names).toEqual(sequenceNames.filter((name) => ![...leftOut, ...needingSettings].includes(name)));
-    expect(limits().caveats?.join()).toContain(reason);
+    expect(limits().caveats.join()).toContain(reason);
   });
 
   it('come after the essential trials, and all but the essential first one after the storm', async () => {
@@ -226,7 +227,7 @@ describe('the election sequences of a search', () => {
     ],
   ])('%s, and a caveat says why', async (_, topology, text, expected, caveat) => {
     const { names, limits } = await planned(topology, text);
-    expect([names, limits().caveats?.join('\n')]).toEqual([expected, expect.stringContaining(caveat)]);
+    expect([names, limits().caveats.join('\n')]).toEqual([expected, expect.stringContaining(caveat)]);
   });
 
   it('are not planned for a cluster without terms', async () => {
@@ -315,7 +316,7 @@ describe('the election sequences of a search', () => {
       { action: 'writes', isPartial: true, unsentWrites: 112, detail: 'a was sent only 8 of 120 writes' },
     ];
     phase.observe({ result: { steps, checks: [] } } as unknown as Ran);
-    expect(limits().caveats?.join('\n')).toMatch(/away for fewer .* 9 of 300.*\n.*tail .* 8 of 120 .*load\.http/);
+    expect(limits().caveats.join('\n')).toMatch(/away for fewer .* 9 of 300.*\n.*tail .* 8 of 120 .*load\.http/);
   });
 
   it('are repeated with other seeds in at most half of the time that is left', async () => {
@@ -344,10 +345,10 @@ describe('the sequences about absent members', () => {
     const without = await planned(raft, workload);
     const declared = await planned(withSnapshots(), workload);
 
-    expect(without.limits().gaps?.join()).toMatch(/snapshots of kv are not tried: .* clusters.kv.snapshotEvery/);
+    expect(without.limits().gaps.join()).toMatch(/snapshots of kv are not tried: .* clusters.kv.snapshotEvery/);
     expect(declared.names).toEqual(expect.arrayContaining(['over-tail', 'second-snapshot', 'interrupted']));
-    expect(declared.limits().gaps?.join()).toMatch(/not observed .* clusters.kv.installed/);
-    expect(declared.limits().caveats?.join()).toContain('held-sync: it needs power failures');
+    expect(declared.limits().gaps.join()).toMatch(/not observed .* clusters.kv.installed/);
+    expect(declared.limits().caveats.join()).toContain('held-sync: it needs power failures');
   });
 
   it('write past the snapshot in comeback if 300 writes are too few for snapshotEvery', async () => {
@@ -477,7 +478,7 @@ describe('the variations', () => {
     ledger.settle(steered[0] ?? expect.unreachable(), { outcome: 'failed', detail: '' });
     ledger.settle(varied[2] ?? expect.unreachable(), { outcome: 'not-tried', hasMissed: true, detail: 'not reached' });
     expect(varied.map(({ state }) => state)).toEqual(['skipped', 'skipped', 'done', 'waiting']);
-    expect([limits().passBlockers, limits().caveats?.join().includes('not reached')]).toEqual([[], false]);
+    expect([limits().passBlockers, limits().caveats.join().includes('not reached')]).toEqual([[], false]);
   });
 });
 

@@ -19,6 +19,7 @@ import { isInjection } from '../../../../src/faults/table.ts';
 import { etcdUse } from '../../../support/etcd-use.ts';
 import { liveMember, liveProcess } from '../../../support/participants.ts';
 import { sweep } from '../../../support/sweep.ts';
+import { byCode } from '../limits.ts';
 import { call, scenarioOf } from './shop.ts';
 
 const plain = { members: 3, replicas: 1, declared: 0, lease: false, watch: false, login: false, tls: false };
@@ -126,7 +127,7 @@ it('the routine operations, a restore and a rotation follow the essential trials
 it('says which operations the members cannot do', async () => {
   const { phase, entries, optional } = await planned({ ...plain, members: 1 }, '3.7.4');
   expect(trialWords(optional[0]?.trial ?? [])).toBe('defrag all, then compact');
-  expect(phase.limits(entries).caveats?.join()).toMatch(
+  expect(byCode(phase.limits(entries)).caveats.join()).toMatch(
     /leaves out the upgrade \(.*3\.7 already\), the transfer .* and the replacements/,
   );
 });

@@ -121,7 +121,7 @@ it.each(['kill', 'restart'])(
       clock,
       interrupted: never,
       untilBaseline: async () => {},
-      warn: (text: string) => warnings.push(text),
+      qualify: (_code: string, text: string) => warnings.push(text),
       run: { everybody: [], faults: { faults: () => [], execute } },
       faults: { healed: (id: string) => (id === 'pause' ? first.promise : new Promise(() => {})) },
     } as unknown as StepContext;

@@ -1,0 +1,30 @@
+/** The flags that turn warnings into a result other than a pass. */
+
+import { parseAcceptedCode, type QualifierCode, type WarningPolicy } from '../base/qualifier.ts';
+import { ok, type Result } from '../base/result.ts';
+import { type Flag, listFlag, switchFlag, type Values } from './flags.ts';
+
+const acceptFlag: Flag<readonly QualifierCode[]> = {
+  ...listFlag('Let these warnings pass: codes, separated by commas', 'CODES'),
+  default: [],
+  parse: parseCodes,
+};
+
+export const warningFlags = {
+  'fail-on-warnings': switchFlag('A pass with a warning is inconclusive (exit code 3)'),
+  'accept-warnings': acceptFlag,
+};
+
+export function policyOf(flags: Values<typeof warningFlags>): WarningPolicy {
+  return { failOnWarnings: flags['fail-on-warnings'], acceptWarnings: flags['accept-warnings'] };
+}
+
+function parseCodes(text: string, earlier: readonly QualifierCode[]): Result<readonly QualifierCode[], string> {
+  const codes = [...earlier];
+  for (const word of text.split(',')) {
+    const code = parseAcceptedCode(word.trim());
+    if (!code.ok) return code;
+    codes.push(code.value);
+  }
+  return ok(codes);
+}

@@ -1,0 +1,12 @@
+import { textsOf } from '../../../src/base/qualifier.ts';
+import type { Limits } from '../../../src/chaos/search/phase.ts';
+
+/** Returns the limits of a phase with the texts of each code. */
+export function byCode({ qualifiers, sequences }: Limits) {
+  return {
+    sequences,
+    passBlockers: textsOf(qualifiers, 'not-covered'),
+    gaps: textsOf(qualifiers, 'untested'),
+    caveats: textsOf(qualifiers, 'caveat'),
+  };
+}
