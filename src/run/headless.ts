@@ -1,5 +1,6 @@
 /** Runs processes for a program instead of a person: without a screen, and beside any other run in the same folder. */
-import { warning } from '../base/notice.ts';
+
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { Output } from '../supervisor/output/output.ts';
@@ -46,7 +47,10 @@ async function removeFolders(isolated: IsolatedRun, run: Run | null, report: Rep
     isolated.removeFolders();
   } catch (error) {
     report(
-      warning(`cannot remove the state folder ${stateDir}: ${messageOf(error)}: remove it as the owner of its files`),
+      qualifier(
+        'cleanup',
+        `cannot remove the state folder ${stateDir}: ${messageOf(error)}: remove it as the owner of its files`,
+      ),
     );
   }
 }

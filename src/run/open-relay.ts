@@ -1,6 +1,7 @@
 /** Opens the relay of a run, chooses how connections get into it, and tells the user which way that is. */
 
 import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Feature } from '../base/system/platform.ts';
 import { Relay } from '../faults/links/relay.ts';
@@ -42,7 +43,7 @@ export async function openRelay(proxy: ProxyThread, report: Report): Promise<Res
   const features = [linkFaults(launcher), droppedPackets(firewall)];
   if (!launcher.ok) {
     const text = `links: no tap (${launcher.error}): ${missedWithoutTap}`;
-    report(choice === 'off' ? text : warning(text));
+    report(choice === 'off' ? text : qualifier('no-tap', text));
     return ok({ relay: new Relay(proxy, null, whyNoDrop), features, close });
   }
   const socket = await proxy.ask('openTap');

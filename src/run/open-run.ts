@@ -1,5 +1,7 @@
 /** Turns a plan into a run. Whoever opens a run also starts and closes it. */
+
 import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
 import { takenFixedPorts } from './isolated.ts';
@@ -23,7 +25,12 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
   };
   // Node can wait only for children that it has started itself.
   if (process.pid === 1)
-    report(warning('as process 1, clusterctl cannot reap orphans, which stay as zombies: use `docker run --init`'));
+    report(
+      qualifier(
+        'cleanup',
+        'as process 1, clusterctl cannot reap orphans, which stay as zombies: use `docker run --init`',
+      ),
+    );
   const resources = await openResources(plan, report);
   if (!resources.ok) return failed(resources.error);
   let run: Run | null = null;

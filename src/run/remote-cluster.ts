@@ -4,8 +4,8 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { errorText } from '../etcd/client/call-failure.ts';
 import { environmentUser } from '../etcd/client/environment-user.ts';
@@ -84,7 +84,8 @@ export async function openRemote(
       probe.close();
       const answering = members.flatMap(({ spec, last }) => (last === null ? [] : [spec.endpoint.url]));
       const deleted = prefix === null ? null : await deleteKeys(prefix, answering, tls);
-      if (deleted?.ok === false) report(warning(`keys may be left below ${prefix}: ${plainText(deleted.error)}`));
+      if (deleted?.ok === false)
+        report(qualifier('cleanup', `keys may be left below ${prefix}: ${plainText(deleted.error)}`));
       restore();
     },
   });

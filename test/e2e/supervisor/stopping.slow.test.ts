@@ -78,7 +78,7 @@ it('warns as process 1 that orphans stay', ({ skip }) => {
     // In its pid namespace, the supervisors of other tests look dead, and it would remove their admin sockets.
     env: { ...process.env, XDG_RUNTIME_DIR: here.cwd },
   });
-  expect(stderr.toString()).toMatch(/warning: as process 1, .*docker run --init/);
+  expect(stderr.toString()).toMatch(/hint: as process 1, .*docker run --init/);
 });
 
 describe('a launcher that leaves a daemon', () => {
