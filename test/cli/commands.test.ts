@@ -72,7 +72,7 @@ const effective: Readonly<Record<string, string>> = {
 
 /** Returns a word that sets the flag to a value that it accepts. */
 function example(name: string, { value, parse, default: initial }: Flag<unknown>): string {
-  const texts = [...(value.type === 'words' ? value.words : []), 'true', '3', '3s', '1M', 'web=2', '2/5', 'lost'];
+  const texts = [...(value.type === 'words' ? value.words : []), 'true', '3', '3s', '1M', 'web=2', '2/5', 'lost', 'crash'];
   return `--${name}=${texts.find((text) => parse(text, initial).ok)}`;
 }
 

@@ -267,9 +267,37 @@ export interface CheckResult extends CheckDetails {
   readonly outcome: Outcome;
   /** Null if the check has passed. */
   readonly code: CheckCode | null;
+  /** Present if the check has failed. */
+  readonly concerns?: Concern;
   /** What the check has observed. Empty if it has failed, or could not be carried out. */
   readonly coverage: readonly Count[];
   readonly witness: readonly WitnessEntry[];
+}
+
+/** `progress`: something good has not happened in time. `safety`: something bad has happened. */
+export type Concern = 'safety' | 'progress';
+
+/** Any other code concerns safety, so a new code has no excuse until it is listed here. */
+const progressCodes: readonly CheckCode[] = [
+  'hangs',
+  'not-recovered',
+  'outage',
+  'too-slow',
+  'no-leader',
+  'no-failover',
+  'no-progress',
+  'write-gap',
+];
+
+export function concernOf({
+  kind,
+  subject,
+  code,
+}: Pick<CheckReport, 'kind' | 'subject'> & { readonly code: CheckCode }): Concern {
+  if (code !== 'expectation-unmet') return progressCodes.includes(code) ? 'progress' : 'safety';
+  // An expectation is polled until its timeout. But a write that should have been refused was acknowledged for good.
+  const isSide = kind === 'majority' || kind === 'minority';
+  return kind === 'race' || (isSide && subject !== 'accepts') ? 'safety' : 'progress';
 }
 
 /** Returns the detail of a check, followed by its counts. */

@@ -1,5 +1,3 @@
-/** The checks of a scenario, in the order in which they are judged. */
-import type { CheckReport } from '../result/result.ts';
 import type { Actions } from './actions/actions.ts';
 import type { Check, Verdicts } from './check.ts';
 import { CutWatch } from './clusters/cut-watch.ts';
@@ -41,7 +39,7 @@ export function checksOf(performance: Performance): readonly Check[] {
   return [
     {
       afterViolation: 'all',
-      judge: () => (actions.violation === null ? [] : [actionVerdict(actions.violation, context)]),
+      judge: () => (actions.violation === null ? [] : [actions.violation]),
     },
     new CutWatch(context),
     performance.progress,
@@ -61,12 +59,6 @@ export function checksOf(performance: Performance): readonly Check[] {
     assertionsCheck(context),
     { close: () => impact.close() },
   ];
-}
-
-/** Only the recovery of an action is a matter of progress. A hang or wrong data fails also while a member is absent. */
-function actionVerdict(report: CheckReport, { faults }: StepContext): CheckReport {
-  const isUnrecovered = report.outcome === 'failed' && report.code === 'not-recovered';
-  return isUnrecovered ? faults.timeline.excuseMissedProgress(report) : report;
 }
 
 function recoveryCheck(performance: Performance): Check {
@@ -90,9 +82,9 @@ function answersCheck({ request, context, actions }: Performance): Check {
       const nowMs = context.clock.monotonicMs();
       const answers = await checkAnswers(request.scenario.expect, context, nowMs + answerMs, nowMs + commandMs);
       yield* answers;
-      for (const report of await actions.checkAtomicity()) yield actionVerdict(report, context);
+      yield* await actions.checkAtomicity();
       if (answers.some(({ outcome }) => outcome !== 'passed')) return;
-      for (const report of await actions.checkRecovery()) yield actionVerdict(report, context);
+      yield* await actions.checkRecovery();
     },
   };
 }

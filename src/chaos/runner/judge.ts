@@ -10,6 +10,7 @@ import {
 } from '../../base/qualifier.ts';
 import { shortfallText, totalCounts } from '../history/coverage.ts';
 import type { CheckKind, CheckReport, CheckResult, ScenarioResult } from '../result/result.ts';
+import { concernOf } from '../result/result.ts';
 
 /** A check that has found no violation passes only if it has observed all that it requires. */
 export function judge(report: CheckReport): CheckResult {
@@ -19,7 +20,10 @@ export function judge(report: CheckReport): CheckResult {
     subject: report.subject ?? null,
     witness: report.witness ?? [],
   };
-  if (report.outcome !== 'passed') return { ...result, code: report.code, coverage: [] };
+  if (report.outcome !== 'passed') {
+    const concerns = report.outcome === 'failed' && { concerns: concernOf(report) };
+    return { ...result, code: report.code, ...concerns, coverage: [] };
+  }
   const coverage = totalCounts(report.coverage);
   const [unmet, ...others] = report.coverage.filter(({ seen, required }) => seen < required);
   if (unmet === undefined) return { ...result, code: null, coverage };

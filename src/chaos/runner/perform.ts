@@ -34,6 +34,7 @@ import { Failovers } from './clusters/failovers.ts';
 import { ForgetfulMembers } from './clusters/forgetful-members.ts';
 import { MemberEvents } from './clusters/member-events.ts';
 import { MemberSteps } from './clusters/member-steps.ts';
+import { excuseMissedProgress } from './context/missed-progress.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes } from './crashes/crashes.ts';
 import { FaultWatch } from './faults/fault-watch.ts';
@@ -347,15 +348,17 @@ class ScenarioRun {
     if (failure.kind === 'start' && !this.#startup.wasInterrupted) failure = await this.#judgeFailedStart(failure);
     if (this.isAbandoned) return false;
     if (this.#startup.wasInterrupted)
-      failure = this.#context.stalls.excuse<CheckReport>({
-        kind: 'recovery',
-        outcome: 'failed',
-        code: 'not-recovered',
-        detail: failure.detail,
-        when: { fromMs: this.#startMs, toMs: this.#context.clock.monotonicMs() },
-      });
-    if (failure.kind === 'election' || failure.kind === 'recovery')
-      failure = this.#context.faults.timeline.excuseMissedProgress(failure);
+      failure = excuseMissedProgress<CheckReport>(
+        {
+          kind: 'recovery',
+          outcome: 'failed',
+          code: 'not-recovered',
+          detail: failure.detail,
+          when: { fromMs: this.#startMs, toMs: this.#context.clock.monotonicMs() },
+        },
+        this.#context,
+      );
+    failure = excuseMissedProgress(failure, this.#context, { stage: 'inTheEnd' });
     if (failure.kind !== 'start') for (const crash of await this.#crashes.checks()) this.#check(crash);
     // A crash of the application already explains why it is not ready.
     if (!this.#checks.some(({ kind }) => kind === failure.kind)) this.#check(failure);
@@ -497,7 +500,8 @@ class ScenarioRun {
     const hasViolation = this.#request.failsFast === true && this.#actions.hasEnded;
     const reports: CheckReport[] = [];
     for (const check of this.#checkList.filter(({ afterViolation }) => !hasViolation || afterViolation !== undefined))
-      for await (const report of (await check.judge?.({ reports, hasFailed: this.#outcome === 'failed' })) ?? []) {
+      for await (const found of (await check.judge?.({ reports, hasFailed: this.#outcome === 'failed' })) ?? []) {
+        const report = excuseMissedProgress(found, this.#context, { stage: 'inTheEnd' });
         if (hasViolation && check.afterViolation === 'failures' && report.outcome !== 'failed') continue;
         reports.push(report);
         this.#check(report);

@@ -11,6 +11,7 @@ import { expandRequest } from '../../../supervisor/ready/request.ts';
 import type { Trace } from '../../call-sites.ts';
 import type { CheckReport, Span } from '../../result/result.ts';
 import { type ActionPlan, actionVariables, type ExpectedCheck, nothingExpected } from '../../scenario/scenario.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';
 import { timedAttempt } from '../context/timed-attempt.ts';
@@ -244,7 +245,7 @@ export class ScenarioAction {
   failure(code: 'hangs' | 'not-recovered', detail: string, fromMs: number, limitMs?: number): CheckReport {
     const when = { fromMs, toMs: this.context.clock.monotonicMs() };
     const report: CheckReport = { kind: 'action', subject: this.plan.name, outcome: 'failed', code, detail, when };
-    return this.context.stalls.excuse(report, limitMs);
+    return excuseMissedProgress(report, this.context, { limitMs });
   }
 
   /** Resolves to a function that reads the calls on all links from now on, until the next trace starts. */

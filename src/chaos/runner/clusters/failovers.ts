@@ -1,4 +1,5 @@
 /** Watches whether a cluster goes on without one member, for `until: failover` and `expect.failover`. */
+
 import type { Result } from '../../../base/result.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { takesOneAway } from '../../../faults/planning/plan.ts';
@@ -11,6 +12,7 @@ import { leavesOf } from '../../scenario/references.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { mainRafts } from '../../tested-clusters.ts';
 import type { Check } from '../check.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import { blameMachine } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { isBack } from '../faults/downtime.ts';
@@ -110,7 +112,7 @@ export class Failovers implements Check {
     const judged = this.#all.filter((failover) => this.#isJudged(failover));
     const late = judged.flatMap((failover) => this.#miss(failover, limitMs) ?? []);
     const worst = late.find(({ outcome }) => outcome === 'failed') ?? late[0];
-    if (worst !== undefined) return [this.#context.faults.timeline.excuseMissedProgress(worst)];
+    if (worst !== undefined) return [worst];
     const complete = judged.filter(({ problem }) => problem === null);
     const longest = durationText(Math.max(0, ...complete.map((failover) => this.#lastedMs(failover))));
     const progress = complete.every(({ hasWritten }) => hasWritten)
@@ -153,7 +155,7 @@ export class Failovers implements Check {
    * ended before the extended limit, or if stalls took a quarter of the wait.
    */
   #miss(failover: Failover, limitMs: number): CheckReport | null {
-    const { clock, stalls, faults } = this.#context;
+    const { clock, stalls } = this.#context;
     const { cluster, fault, fromMs, problem } = failover;
     const when = { fromMs, toMs: failover.toMs ?? clock.monotonicMs() };
     if (when.toMs < fromMs + limitMs) return null;
@@ -168,7 +170,7 @@ export class Failovers implements Check {
     const detail = `${cluster} made no progress within ${durationText(limitMs)} of ${fault.command}: ${what} (expect.failover sets the limit)`;
     const report: CheckReport = { kind: 'failover', outcome: 'failed', code: 'no-failover', detail, when };
     if (!isOverdue || isSpoiled) return blameMachine(report, stalls.within(when));
-    return faults.timeline.excuseUnverifiedCut(report);
+    return excuseMissedProgress(report, this.#context);
   }
 
   /** Notes a violation as soon as the limit is missed. `ended` aborts when the failover is over. */

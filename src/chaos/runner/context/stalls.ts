@@ -4,7 +4,7 @@
  */
 import type { Clock, Timer } from '../../../base/ports.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
-import type { CheckReport, CheckResult, Span } from '../../result/result.ts';
+import type { CheckResult, Span } from '../../result/result.ts';
 
 const tickMs = 20;
 /** A timer may be this late on any machine. */
@@ -68,13 +68,6 @@ export class Stalls {
     return stalledMs > 0 && span.toMs - span.fromMs - stalledMs <= limitMs;
   }
 
-  /** Returns the result of a time limit, which is inconclusive instead of failed if stalls explain it. */
-  excuse<T extends Judged>(result: T, limitMs?: number): T {
-    const { outcome, when } = result;
-    if (outcome !== 'failed' || when === undefined || !this.explain(when, limitMs)) return result;
-    return blameMachine(result, this.within(when));
-  }
-
   #tick(): void {
     if (this.#timer === null) return;
     const [dueMs, nowMs] = [this.#tickedMs + tickMs, this.#clock.monotonicMs()];
@@ -89,18 +82,4 @@ export class Stalls {
 export function blameMachine<T extends Judged>(result: T, stalledMs: number): T {
   const why = `the machine stood still for ${durationText(stalledMs)}, which may explain it: run again when it is less busy`;
   return { ...result, outcome: 'inconclusive', code: 'machine-stalled', detail: `${result.detail}; but ${why}` };
-}
-
-/** Returns a check of the history. A gap between two acknowledged writes is inconclusive if it is too long only because of stalls. */
-export function excuseWriteGap(
-  check: CheckReport,
-  limitMs: number | null,
-  stalls: Stalls,
-  excusedMs = (_gap: Span) => 0,
-): CheckReport {
-  if (check.outcome !== 'failed' || check.code !== 'write-gap') return check;
-  const returns = (check.witness ?? []).flatMap(({ returnMs }) => returnMs ?? []);
-  if (limitMs === null || returns.length < 2) return check;
-  const when = { fromMs: Math.min(...returns), toMs: Math.max(...returns) };
-  return stalls.excuse({ ...check, when }, limitMs + excusedMs(when));
 }

@@ -7,6 +7,7 @@ import { type AttemptFailure, type AttemptResult, type Check, targetOf } from '.
 import type { CheckReport } from '../../result/result.ts';
 import type { ExpectedCheck, StepExpectations, WriteAnswer } from '../../scenario/scenario.ts';
 import { sidesOf } from '../../scenario/sides.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { Stalls } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { timedAttempt } from '../context/timed-attempt.ts';
@@ -107,11 +108,7 @@ async function checkSide(
   stop();
   interrupted.removeEventListener('abort', stop);
   const problem = problems.find((found) => found?.outcome === 'failed') ?? problems.find((found) => found !== null);
-  if (problem != null && agreeing.size < enough) {
-    const result = failures.resultOf(title, problem, '');
-    // No stall excuses a write that was acknowledged.
-    return expected === 'accepts' ? failures.excuse(result, context.stalls) : result;
-  }
+  if (problem != null && agreeing.size < enough) return failures.excuse(failures.resultOf(title, problem, ''), context);
   const verb = agreeing.size === 1 ? expected : expected.replace(/s$/, '');
   const listed = names.filter((name) => agreeing.has(name)).join(', ');
   return failures.resultOf(title, null, `${listed} ${verb} writes`, agreeing.size, enough);
@@ -170,11 +167,11 @@ class Failures {
     return { ...title, outcome: 'passed', detail: met + this.#note, when, coverage };
   }
 
-  /** Returns the result, which is inconclusive instead of failed if stalls explain it. */
-  excuse(result: CheckReport, stalls: Stalls): CheckReport {
-    const stalledMs = stalls.within({ fromMs: this.#startMs, toMs: this.#clock.monotonicMs() });
+  /** Returns the result, with its excuses. After a failed attempt, only long stalls are one. */
+  excuse(result: CheckReport, context: ExpectContext): CheckReport {
+    const stalledMs = context.stalls.within({ fromMs: this.#startMs, toMs: this.#clock.monotonicMs() });
     const isBrief = stalledMs < Math.max(harmfulStallMs, (this.#clock.monotonicMs() - this.#startMs) / 2);
-    return this.#count > 0 && isBrief ? result : stalls.excuse(result);
+    return excuseMissedProgress(result, context, { ignoresStalls: this.#count > 0 && isBrief });
   }
 
   /** What to append to the detail of a passed check. Empty if the first attempt passed. */
@@ -276,9 +273,7 @@ async function untilPassed(
     clock: context.clock,
   });
   const title = { kind: check.type === 'exec' ? 'command' : check.type, subject: targetOf(check) } as const;
-  const report = failures.excuse(failures.resultOf(title, problem, text), context.stalls);
-  // A wrong response is not a lack of progress.
-  return report.failure?.type === 'unavailable' ? context.faults.timeline.excuseUnverifiedCut(report) : report;
+  return failures.excuse(failures.resultOf(title, problem, text), context);
 }
 
 /** The name of the check is printed before this. */

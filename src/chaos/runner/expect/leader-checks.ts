@@ -11,9 +11,8 @@ import { type CheckReport, moment, type Span } from '../../result/result.ts';
 import type { Expectations, LeaderlessLimit } from '../../scenario/scenario.ts';
 import type { Check } from '../check.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
-import type { Stalls } from '../context/stalls.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
-import type { FaultTimeline } from '../faults/timeline.ts';
 import { inconclusive } from '../judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
 
@@ -22,8 +21,7 @@ type LeaderContext = Pick<StepContext, 'clock' | 'stalls' | 'faults'> & {
 };
 
 export class LeaderChecks implements Check {
-  readonly #stalls: Stalls;
-  readonly #faults: FaultTimeline;
+  readonly #context: LeaderContext;
   readonly #participants: readonly Participant[];
   readonly #observer: Observer;
   readonly #expect: Pick<Expectations, 'leaderless' | 'oneLeader'>;
@@ -35,16 +33,12 @@ export class LeaderChecks implements Check {
   readonly #impact: FaultImpact;
 
   /** Create it before the processes start. */
-  constructor(
-    expect: Pick<Expectations, 'leaderless' | 'oneLeader'>,
-    { run: { observer, participants }, clock, stalls, faults }: LeaderContext,
-    impact: FaultImpact,
-  ) {
-    this.#stalls = stalls;
-    this.#faults = faults.timeline;
+  constructor(expect: Pick<Expectations, 'leaderless' | 'oneLeader'>, context: LeaderContext, impact: FaultImpact) {
+    const { observer, participants } = context.run;
+    this.#context = context;
     this.#participants = participants;
     this.#impact = impact;
-    this.#clock = clock;
+    this.#clock = context.clock;
     this.#observer = observer;
     this.#expect = expect;
     this.#leave = [
@@ -109,7 +103,7 @@ export class LeaderChecks implements Check {
   }
 
   #leaderless({ cluster, limitMs }: LeaderlessLimit): CheckReport {
-    const stalls = this.#stalls;
+    const { stalls } = this.#context;
     const ids = this.#members(cluster).flatMap(({ member }) => member.clusterId ?? []);
     const hasLed = (id: string) => this.#timeline.periods.some((period) => period.cluster === id);
     if (ids.length === 0 || !ids.every(hasLed))
@@ -136,11 +130,11 @@ export class LeaderChecks implements Check {
     const tooLong = gaps.filter(({ countedMs }) => countedMs > limitMs);
     const { when, excusedMs = 0 } =
       tooLong.find((gap) => !stalls.explain(gap.when, limitMs + gap.excusedMs)) ?? tooLong[0] ?? {};
-    const missed = stalls.excuse<CheckReport>(
+    return excuseMissedProgress<CheckReport>(
       { kind: 'leaderless', outcome: 'failed', code: 'no-leader', detail: `${detail}, more than ${limitMs} ms`, when },
-      limitMs + excusedMs,
+      this.#context,
+      { limitMs: limitMs + excusedMs },
     );
-    return this.#faults.excuseMissedProgress(missed);
   }
 
   /** Returns the times without a leader, on the clock of the run. */

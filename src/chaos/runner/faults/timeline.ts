@@ -7,7 +7,7 @@ import type { Harm } from '../../../faults/model/kind.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { FaultFacts } from '../../../supervisor/observe/model.ts';
-import type { CheckReport, CheckResult, FaultPeriod } from '../../result/result.ts';
+import type { FaultPeriod, Span } from '../../result/result.ts';
 
 /** The longest retransmission timeout of Linux. */
 export const backOffMaxMs = 120_000;
@@ -59,38 +59,27 @@ export class FaultTimeline {
     return this.#absentMembers();
   }
 
-  /**
-   * Returns the verdict of a check of progress: inconclusive instead of failed while a member is absent, because the
-   * quorum is then unknown, and under an unverified cut. Call this after the last heal. A check of safety must not call
-   * it: nothing excuses a lost write.
-   */
-  excuseMissedProgress(report: CheckReport): CheckReport {
+  /** Returns null unless a member is absent, so that the quorum is unknown. Call this after the last heal. */
+  whyNoProgressIsRequired(): string | null {
     const { absent } = this;
-    if (report.outcome !== 'failed' || absent.length === 0) return this.excuseUnverifiedCut(report);
-
-    const reason = `no progress is required, because ${listed(absent, 'and')} may be missing from the cluster`;
-    return { ...report, outcome: 'inconclusive', code: 'undecided', detail: `${report.detail}; but ${reason}` };
+    if (absent.length === 0) return null;
+    return `no progress is required, because ${listed(absent, 'and')} may be missing from the cluster`;
   }
 
   /**
-   * Makes missing progress inconclusive if a cut at that time may have hit other links than the intended ones. A failure
-   * that lasts long after the heal stands. Steps and checks can call this at any time, but never for safety.
+   * Returns null unless a cut at that time may have hit other links than the intended ones. No cut explains a failure
+   * that lasts long after its heal.
    */
-  excuseUnverifiedCut<T extends Pick<CheckResult, 'outcome' | 'detail' | 'when'>>(result: T): T {
-    const { outcome, when } = result;
-    if (outcome !== 'failed' || when === undefined) return result;
-
+  whyCutIsUnverified(when: Span): string | null {
     const overlapping = this.#cuts.filter(({ fromMs, toMs }) => fromMs < when.toMs && when.fromMs < toMs);
     const [reason] = overlapping
       .filter(({ fromMs, toMs }) => when.toMs <= toMs + Math.min(toMs - fromMs, backOffMaxMs) + electionAfterCutMs)
       .flatMap((cut) => cut.whyUnverified() ?? []);
-    if (reason === undefined) return result;
-
-    const detail = `${result.detail}; but without the tap, the fault may have hit other links than the intended ones: ${reason}`;
-    return { ...result, outcome: 'inconclusive', code: 'unverified-cut', detail };
+    if (reason === undefined) return null;
+    return `without the tap, the fault may have hit other links than the intended ones: ${reason}`;
   }
 
-  /** Begins a period for `excuseUnverifiedCut`, and returns the function that ends it. */
+  /** Begins a period for `whyCutIsUnverified`, and returns the function that ends it. */
   addCut(fromMs: number, whyUnverified: CutPeriod['whyUnverified']): (toMs: number) => void {
     const cut = { fromMs, toMs: Number.POSITIVE_INFINITY, whyUnverified };
     this.#cuts.push(cut);

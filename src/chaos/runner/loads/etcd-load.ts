@@ -12,6 +12,7 @@ import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
 import type { Visit } from '../../load/etcd/thread-protocol.ts';
 import type { CheckReport } from '../../result/result.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import { historyChecks } from '../expect/history-checks.ts';
 import { loadedWriteBytesMax, MemberWrites, pendingMaxMs, probeKey } from '../expect/member-writes.ts';
 import { inconclusive } from '../judge.ts';
@@ -112,13 +113,9 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       reports.push(
         regression === null
           ? { ...check, outcome: 'passed', detail: 'every member serves requests in the end', coverage }
-          : context.faults.timeline.excuseMissedProgress(
-              context.stalls.excuse<CheckReport>({
-                ...check,
-                outcome: 'failed',
-                code: 'not-recovered',
-                detail: regression,
-              }),
+          : excuseMissedProgress<CheckReport>(
+              { ...check, outcome: 'failed', code: 'not-recovered', detail: regression },
+              context,
             ),
       );
       const { missed } = thread.tally;

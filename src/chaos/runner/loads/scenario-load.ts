@@ -11,7 +11,7 @@ import type { LoadChoice } from '../../scenario/scenario.ts';
 import type { FailoverClient } from '../clusters/failovers.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
 import type { MemberClient } from '../clusters/member-requests.ts';
-import { excuseWriteGap } from '../context/stalls.ts';
+import { excuseWriteGap } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { MemberWrites, probeKey } from '../expect/member-writes.ts';
 import { inconclusive } from '../judge.ts';
@@ -147,14 +147,10 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
     return this.#load
       .check({ ...scenario.expect, excusedMs }, counts)
       .map((report) =>
-        excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context.stalls, (span) =>
+        excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context, (span) =>
           impact.lostMs(groups, span),
         ),
-      )
-      .map((report) => {
-        const isGap = report.outcome === 'failed' && report.code === 'write-gap';
-        return isGap ? this.#context.faults.timeline.excuseUnverifiedCut(report) : report;
-      });
+      );
   }
 
   async close(): Promise<void> {

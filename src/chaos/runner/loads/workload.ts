@@ -27,6 +27,7 @@ import { WorkloadRun } from '../../load/workloads/workload-run.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { groupsOf } from '../../topology.ts';
 import { followElections } from '../clusters/elections.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { historyChecks } from '../expect/history-checks.ts';
@@ -88,7 +89,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
       const fromMs = context.clock.monotonicMs();
       const regression = await workload.finish(waitedMs);
       const report = { ...recoveryReport(regression, workload), when: { fromMs, toMs: context.clock.monotonicMs() } };
-      recovery = [regression?.isTimeout ? context.stalls.excuse(report) : report];
+      recovery = [regression?.isTimeout ? excuseMissedProgress(report, context) : report];
     },
     check(expect) {
       // `linearizable` and `lostWrites` are part of the plan's guarantees.
@@ -96,7 +97,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
         const advice = workload?.adviceOn(report.witness ?? []);
         return advice ? { ...report, detail: `${report.detail}; ${advice}` } : report;
       });
-      return [...reports, ...recovery.map((report) => context.faults.timeline.excuseMissedProgress(report))];
+      return [...reports, ...recovery];
     },
     async close() {
       unsubscribe();

@@ -129,10 +129,7 @@ export class Probes {
     this.#ending.abort();
     const reports = await Promise.all(this.#polls);
     this.#failed = this.#polled.filter((_, at) => reports[at]?.verdict.outcome === 'failed');
-    return this.#checksOf(reports).map((report) => {
-      const isUnavailable = report.outcome === 'failed' && report.code !== 'wrong-answer';
-      return isUnavailable ? this.#context.faults.timeline.excuseMissedProgress(report) : report;
-    });
+    return this.#checksOf(reports);
   }
 
   /** Returns a check for each log probe. Shutdown began at `stopMs`. Silence proves nothing if the run ended early. */

@@ -3,6 +3,7 @@
 import { invariant } from '../../../base/assert.ts';
 import type { Qualifier } from '../../../base/qualifier.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { judge } from '../judge.ts';
 
@@ -24,9 +25,9 @@ export interface Done extends Verdict {
 }
 
 /** Returns the result of a step that has run out of time. */
-export function late({ stalls, clock, faults }: StepContext, startMs: number, detail: string): Done {
-  const when = { fromMs: startMs, toMs: clock.monotonicMs() };
-  return faults.timeline.excuseUnverifiedCut(stalls.excuse<Done>({ outcome: 'failed', detail, when }));
+export function late(context: StepContext, startMs: number, detail: string): Done {
+  const when = { fromMs: startMs, toMs: context.clock.monotonicMs() };
+  return excuseMissedProgress<Done>({ outcome: 'failed', detail, when }, context);
 }
 
 /** Joins the results of one fault on each member of a name. */

@@ -19,6 +19,7 @@
  *
  * Stalls of the machine count toward no limit. If they took a quarter of a wait, its failure is inconclusive.
  */
+
 import { listed } from '../../../base/english.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';
@@ -32,6 +33,7 @@ import { steerableRaft } from '../../tested-clusters.ts';
 import type { Check } from '../check.ts';
 import { connectedMajority } from '../clusters/connected-majority.ts';
 import type { MemberRequests } from '../clusters/member-requests.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { ObservedRun } from '../faults/observed-run.ts';
 import { pause } from '../waits.ts';
@@ -77,7 +79,7 @@ export class ProgressCheck implements Check {
 
   /** A step that passes has shown progress itself, so only a violation is reported. */
   judge(): readonly CheckReport[] {
-    return this.#report === null ? [] : [this.#context.faults.timeline.excuseMissedProgress(this.#report)];
+    return this.#report === null ? [] : [this.#report];
   }
 
   /** Call this when a wait has timed out. The load then rests until the try ends. */
@@ -158,10 +160,9 @@ export class ProgressCheck implements Check {
   }
 
   #fail(code: CheckCode, detail: string, fromMs: number): CheckReport {
-    const { clock, stalls, faults } = this.#context;
-    const when = { fromMs, toMs: clock.monotonicMs() };
-    const missed = stalls.excuse<CheckReport>({ kind: 'progress', outcome: 'failed', code, detail, when });
-    this.#report = faults.timeline.excuseUnverifiedCut(missed);
+    const when = { fromMs, toMs: this.#context.clock.monotonicMs() };
+    const missed: CheckReport = { kind: 'progress', outcome: 'failed', code, detail, when };
+    this.#report = excuseMissedProgress(missed, this.#context);
     if (this.#report.outcome === 'failed') this.#context.noteViolation();
     return this.#report;
   }

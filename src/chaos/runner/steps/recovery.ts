@@ -8,6 +8,7 @@ import { isEtcd, isMember, type Observation } from '../../../supervisor/observe/
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { settledAtMs } from '../../scenario/ending.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs, uptimeMinMs } from '../crashes/crash-loop.ts';
 import { type Crashes, type Stability, upSinceMs, type WatchedRun } from '../crashes/crashes.ts';
@@ -129,14 +130,8 @@ async function untilRecovered(
   if (!recovered.ok) {
     const when = { fromMs, toMs: context.clock.monotonicMs() };
     const detail = `not within ${Math.round((waitedInVainMs + timeoutMs) / 1_000)} s: ${recovered.error}${await context.memberTrouble()}`;
-    const missed = context.stalls.excuse<CheckReport>({
-      kind: 'recovery',
-      outcome: 'failed',
-      code: 'not-recovered',
-      detail,
-      when,
-    });
-    return context.faults.timeline.excuseMissedProgress(missed);
+    const missed: CheckReport = { kind: 'recovery', outcome: 'failed', code: 'not-recovered', detail, when };
+    return excuseMissedProgress(missed, context);
   }
   const seen = observer.observation().processes.filter(({ ready }) => ready).length;
   // A crash has a check of its own.

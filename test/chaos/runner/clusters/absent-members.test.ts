@@ -6,6 +6,7 @@ import { withoutOldReads } from '../../../../src/chaos/runner/loads/old-reads.ts
 import { nameVariables } from '../../../../src/chaos/scenario/names.ts';
 import { faultProblem } from '../../../../src/faults/planning/dry-run.ts';
 import { faultOf } from '../../../support/fault-words.ts';
+import { inTheEnd } from '../context/excused.ts';
 import { FakeCluster, faultsOf, membersOf } from './fake-cluster.ts';
 
 const participants = membersOf('kv', ['a', 'b', 'c'], { changesMembers: true });
@@ -15,7 +16,7 @@ it.each([
   [[], 'failed'],
 ] as const)('a missed recovery with the absent members %j is %s', (absent, outcome) => {
   const missed = { kind: 'recovery', outcome: 'failed', code: 'not-recovered', detail: '' } as const;
-  expect(new FaultTimeline(() => absent).excuseMissedProgress(missed).outcome).toBe(outcome);
+  expect(inTheEnd(missed, new FaultTimeline(() => absent)).outcome).toBe(outcome);
 });
 
 it('discards the reads of an absent member, but not its writes', async () => {

@@ -1,4 +1,5 @@
 /** Steps and checks on a cluster without processes, in virtual time. */
+
 import { describe, expect, it, vi } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
 import { type FailoverClient, Failovers } from '../../../../src/chaos/runner/clusters/failovers.ts';
@@ -13,6 +14,7 @@ import { formatFault } from '../../../../src/faults/planning/parse.ts';
 import type { FaultCommand } from '../../../../src/faults/table.ts';
 import { scenarioOf } from '../../phases/faults/shop.ts';
 import { SimulatedContext, type SimulatedRun } from '../../verdict/simulated-context.ts';
+import { inTheEnd } from '../context/excused.ts';
 import { FakeCluster } from './fake-cluster.ts';
 
 const progress = { begin() {}, end() {}, check() {} };
@@ -44,7 +46,7 @@ function rehearse(text: string, cluster = new FakeCluster(), write: FailoverClie
   const play = async () => {
     await clock.run(steps.carryOut(scheduleOf(scenario, 1, [])));
     cluster.heal();
-    return failovers.judge().map(judge)[0];
+    return failovers.judge().map((report) => judge(inTheEnd(report, context.faults.timeline)))[0];
   };
   return { cluster, clock, context, scenario, steps, requests, play };
 }
@@ -271,7 +273,8 @@ describe('with a member that was not added again', () => {
 
     await clock.run(probes.start());
     await clock.advance(5_000);
-    expect(await clock.run(probes.judgeAnswers())).toMatchObject([{ code }]);
+    const reports = await clock.run(probes.judgeAnswers());
+    expect(reports.map((report) => inTheEnd(report, context.faults.timeline))).toMatchObject([{ code }]);
   });
 });
 
@@ -320,7 +323,8 @@ describe('the final wait for a recovery', () => {
   async function recover({ context, clock, scenario, steps }: ReturnType<typeof rehearse>) {
     const crashes = { fatal: interrupted, stability: async () => [] };
     const watchers = { steps, crashes, probes: { settle: async () => {} } } as unknown as Watchers;
-    return clock.run(checkRecovery({ scenario, progress, interrupted }, context, watchers));
+    const report = await clock.run(checkRecovery({ scenario, progress, interrupted }, context, watchers));
+    return inTheEnd(report, context.faults.timeline);
   }
 
   it('does not wait again for a member that a step has awaited in vain', async () => {

@@ -2,8 +2,10 @@
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { historyClock } from '../../../../src/chaos/clock.ts';
+import { excuseMissedProgress, excuseWriteGap } from '../../../../src/chaos/runner/context/missed-progress.ts';
 import type { Program } from '../../../../src/chaos/runner/context/program.ts';
-import { excuseWriteGap, Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
+import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
+import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { bindProbe, type ProbeContext } from '../../../../src/chaos/runner/probes/bound-probe.ts';
 import { pollProbe } from '../../../../src/chaos/runner/probes/polled-probe.ts';
 import type { ProbeLimits } from '../../../../src/chaos/scenario/scenario.ts';
@@ -33,11 +35,13 @@ function pass(runningMs: number, stalledMs: number): void {
   nowMs += stalledMs;
 }
 
+const faults = { timeline: new FaultTimeline() };
+
 it('excuses a wait only by long stalls within it', () => {
   pass(1_000, 2_000);
   pass(9_000, 0);
   const waited = (fromMs: number, toMs: number) =>
-    stalls.excuse({ outcome: 'failed', detail: 'late', when: { fromMs, toMs } });
+    excuseMissedProgress({ outcome: 'failed', detail: 'late', when: { fromMs, toMs } }, { stalls, faults });
   expect(waited(0, 5_000)).toMatchObject({
     outcome: 'inconclusive',
     detail: expect.stringContaining('stood still for 2 s'),
@@ -49,7 +53,8 @@ it('excuses a write gap only if the remainder is within the limit', () => {
   pass(1_000, 2_000);
   const witness = [0, 3_000].map((ms) => ({ who: '', request: '', answer: '', line: 1, callMs: ms, returnMs: ms }));
   const outcomeOf = (code: 'write-gap' | 'write-lost', limitMs: number) =>
-    excuseWriteGap({ kind: 'history', outcome: 'failed', code, detail: '', witness }, limitMs, stalls).outcome;
+    excuseWriteGap({ kind: 'history', outcome: 'failed', code, detail: '', witness }, limitMs, { stalls, faults })
+      .outcome;
   expect(outcomeOf('write-gap', 1_100)).toBe('inconclusive');
   expect([outcomeOf('write-gap', 900), outcomeOf('write-lost', 1_100)]).toEqual(['failed', 'failed']);
 });

@@ -3,6 +3,7 @@ import type { CheckReport } from '../../../../src/chaos/result/result.ts';
 import { type CutSample, whyUnverified } from '../../../../src/chaos/runner/faults/cut-evidence.ts';
 import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { between } from '../../../../src/faults/model/link-resolver.ts';
+import { inTheEnd } from '../context/excused.ts';
 
 const connection = (from: string, to: string, portOwner: string | null = from) => ({ from, to, portOwner });
 const heartbeats = [connection('a', 'b'), connection('a', 'c')];
@@ -53,5 +54,5 @@ it.each([
 
   const when = { fromMs: from * 1_000, toMs: to * 1_000 };
   const report: CheckReport = { kind: 'progress', outcome: 'failed', code: 'no-progress', detail: '', when };
-  expect(timeline.excuseMissedProgress(report).outcome).toBe(outcome);
+  expect(inTheEnd(report, timeline).outcome).toBe(outcome);
 });

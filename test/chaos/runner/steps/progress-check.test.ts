@@ -5,6 +5,7 @@ import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';
 import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { ProgressCheck } from '../../../../src/chaos/runner/steps/progress-check.ts';
 import { FakeCluster } from '../clusters/fake-cluster.ts';
+import { inTheEnd } from '../context/excused.ts';
 
 interface Behaviour {
   readonly members?: readonly string[];
@@ -46,7 +47,10 @@ async function examine(prepare: (cluster: FakeCluster) => void, behaviour: Behav
 
   context.stalls.start();
   const examined = await clock.run(check.examine());
-  const verdicts = check.judge().map(({ outcome, detail }) => `${outcome}: ${detail}`);
+  const verdicts = check
+    .judge()
+    .map((report) => inTheEnd(report, context.faults.timeline))
+    .map(({ outcome, detail }) => `${outcome}: ${detail}`);
   expect(verdicts).toHaveLength(typeof examined === 'string' ? 0 : 1);
   expect(isViolated).toBe(typeof examined !== 'string' && examined.outcome === 'failed');
   return { isResting, text: verdicts[0] ?? examined };
