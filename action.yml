@@ -3,7 +3,7 @@ name: clusterctl chaos
 description: Breaks an etcd cluster as scenarios say, checks every promise, and keeps the evidence
 inputs:
   scenarios:
-    description: Scenario files, separated by spaces or new lines. Patterns such as chaos/*.yaml work.
+    description: Scenario files, separated by spaces or new lines. Patterns such as chaos/*.yaml and chaos/**/*.yaml work.
     required: true
   explore:
     description: A time such as 10m. `clusterctl chaos explore` then searches so long, from the one file in `scenarios`.
@@ -41,6 +41,10 @@ runs:
       # Without quotes, the shell finds the files that patterns mean.
       run: |
         export CLUSTERCTL="${CLUSTERCTL:-$ACTION/bin/clusterctl}"
+        if ! shopt -s globstar 2> /dev/null && [[ $SCENARIOS == *'**'* ]]; then
+          echo "scenarios: bash $BASH_VERSION does not know **: list each depth, as in chaos/*.yaml chaos/*/*.yaml" >&2
+          exit 2
+        fi
         exec "$ACTION/examples/ci/run-scenarios.sh" $SCENARIOS
     - name: Keep the evidence
       if: always() && inputs.artifact != ''

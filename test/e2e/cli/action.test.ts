@@ -79,7 +79,10 @@ it.each([
   rmSync(summary, { force: true });
   const run = action.runs.steps.find(({ name }) => name === 'Run the scenarios')?.run ?? expect.fail('no such step');
   const variables = { ACTION: root, CLUSTERCTL: clusterctl, CHAOS_EVIDENCE: 'cancelled', GITHUB_STEP_SUMMARY: summary };
-  const step = spawn('bash', ['-e', '-c', run], { cwd: folder, env: { ...process.env, ...variables } });
+  const step = spawn('bash', ['-e', '-c', run], {
+    cwd: folder,
+    env: { ...process.env, GITHUB_ACTIONS: '', ...variables },
+  });
   const pid = Number(await once(step.stdout, 'data'));
   onTestFinished(() => void trySignal(pid, 'SIGKILL'));
 
@@ -87,6 +90,46 @@ it.each([
 
   expect(await once(step, 'exit')).toEqual([code, null]);
   expect(readFileSync(summary, 'utf8')).toBe(`interrupted by ${signal}\n`);
+});
+
+/** Returns the path of a script that stands in for clusterctl. */
+function standIn(script: string): string {
+  const path = join(folder, 'stand-in');
+  writeFileSync(path, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  return path;
+}
+
+it('runs the scenarios at every depth of a pattern with **, or refuses it under a bash without globstar', () => {
+  const files = ['deep/a.yaml', 'deep/b/b.yaml', 'deep/b/c/c.yaml'];
+  mkdirSync(join(folder, 'deep/b/c'), { recursive: true });
+  for (const file of files) writeFileSync(join(folder, file), '');
+  const code = runAction({ scenarios: 'deep/**/*.yaml', clusterctl: standIn('echo "$@" > words') });
+  const hasGlobstar = spawnSync('bash', ['-c', 'shopt -s globstar']).status === 0;
+  expect(code).toBe(hasGlobstar ? 0 : 2);
+  if (hasGlobstar) expect(readFileSync(join(folder, 'words'), 'utf8')).toContain(`run ${files.join(' ')} --report`);
+});
+
+it('does not publish the summary of an earlier run, and does not delete it', () => {
+  mkdirSync(join(folder, 'earlier'));
+  writeFileSync(join(folder, 'earlier/summary.md'), 'passed');
+  writeFileSync(summary, '');
+  expect(runAction({ scenarios: 'a.yaml', evidence: 'earlier', clusterctl: standIn('exit 2') })).toBe(2);
+  expect([summary, join(folder, 'earlier/summary.md')].map((file) => readFileSync(file, 'utf8'))).toEqual([
+    '',
+    'passed',
+  ]);
+});
+
+it('stops workflow commands while log lines are printed, with a new token each time', () => {
+  const CLUSTERCTL = standIn("echo '::warning::a'; printf 'b ##[error]' >&2");
+  const tokens = [1, 2].map(() => {
+    const env = { ...process.env, CLUSTERCTL, GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: '' };
+    const { stdout } = spawnSync(join(root, 'examples/ci/run-scenarios.sh'), { cwd: folder, env, encoding: 'utf8' });
+    return (
+      /^::stop-commands::(\w{32})\n::warning::a\nb ##\[error\]\n::\1::\n$/.exec(stdout)?.[1] ?? expect.fail(stdout)
+    );
+  });
+  expect(new Set(tokens).size).toBe(2);
 });
 
 it('has every input that the example uses', () => {
