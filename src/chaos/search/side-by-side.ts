@@ -2,8 +2,8 @@
  * Decides whether trials may run side by side, by running two copies of the application without faults. Pure.
  *
  * A guarantee that breaks here has two possible causes. With a fixed port, the clients of both copies write to one
- * store, and each history has values that "nobody had written". Or the store has a rare bug. Runs of a single copy
- * tell the two apart.
+ * store, and each history has values that "nobody had written". Or the store has a rare bug. Likewise, a copy
+ * may crash because its port is taken, or by itself. Runs of a single copy, and a second pair, tell the two apart.
  */
 import type { CheckKind } from '../result/result.ts';
 import { type Lab, type Purpose, type Ran, recovered } from './lab.ts';
@@ -15,7 +15,7 @@ export type SideBySide =
   /** The copies disturb each other, which explains the `failedChecks`. */
   | { readonly type: 'disturbed'; readonly text: string; readonly failedChecks: readonly string[] }
   | { readonly type: 'fails-alone'; readonly ran: Ran; readonly symptom: Symptom }
-  /** A guarantee has broken once, for an unknown reason. The search must not pass. */
+  /** A guarantee has broken or a process has crashed once, for an unknown reason. The search must not pass. */
   | { readonly type: 'unexplained'; readonly text: string };
 
 /** How many stacks may run at once. Null leaves the limit to idle CPU time. */
@@ -34,7 +34,7 @@ export async function checkSideBySide(lab: Lab, limit: JobLimit, violations: Vio
   if (!sharesPort(pair) && pair.every(hasWorked)) return { type: 'independent' };
 
   limit.jobs = 1;
-  if (!pair.some(({ symptoms }) => symptoms.some(isBrokenGuarantee))) return disturbed(pair, violations);
+  if (!pair.some(({ symptoms }) => symptoms.some(mayBeBug))) return disturbed(pair, violations);
 
   // As many runs as the pair had, so that a rare bug gets the same chance. A repetition waits for the only job.
   let worksAlone = true;
@@ -73,8 +73,8 @@ function sharesPort(runs: readonly Ran[]): boolean {
   return new Set(ports).size < ports.length;
 }
 
-function isBrokenGuarantee({ type, kind }: Symptom): boolean {
-  return type === 'promise' && !startKinds.includes(kind);
+function mayBeBug({ type, kind }: Symptom): boolean {
+  return type === 'crash' || (type === 'promise' && !startKinds.includes(kind));
 }
 
 function disturbed(runs: readonly Ran[], violations: Violations): SideBySide {

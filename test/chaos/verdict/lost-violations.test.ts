@@ -91,9 +91,14 @@ describe('a stale read while two copies run side by side', () => {
     expect(await search(plantedIn([1], crash, staleRead))).toMatchObject({ outcome: 'inconclusive' });
   });
 
-  it('differs from a crash, which is named and leaves one job, and from no failure, which leaves two', async () => {
-    const caveats = [expect.stringContaining('"process db" has failed')];
-    expect(await search(plantedIn([1], crash))).toMatchObject({ outcome: 'passed', jobs: 1, caveats });
+  it('is like a crash, which is blamed on ports only if they are shared, or if it repeats side by side', async () => {
+    const disturbed = { outcome: 'passed', jobs: 1, caveats: [expect.stringContaining('"process db" has failed')] };
+    expect(await search(plantedIn([1], crash))).toMatchObject({ outcome: 'inconclusive' });
+    expect(await search(plantedIn([1, 6], crash))).toMatchObject(disturbed);
+    expect(await search({ ...plantedIn([1], crash), fixedPort: 3000 })).toMatchObject(disturbed);
+  });
+
+  it('differs from no failure, which leaves two jobs', async () => {
     expect(await search({})).toMatchObject({ outcome: 'passed', jobs: 2, caveats: [] });
   });
 });
