@@ -119,7 +119,7 @@ export class Resets {
       if (changed.aborted || signal.aborted) continue;
       const sizes = clusterSizes(this.#run.supervisor.processes.map(({ spec }) => spec));
       const scaled = [...this.#sizes].filter(([entry, size]) => sizes.has(entry) && sizes.get(entry) !== size);
-      if (scaled.length === 0) return;
+      if (scaled.length === 0) return this.#run.observer.resetLeaderBaselines(callTimeoutMs);
       progress.waitsFor = 'the cluster is not scaled back to its first size yet';
       orThrow(await requests.track(() => this.#run.scale(Object.fromEntries(scaled))));
     }

@@ -1,5 +1,5 @@
 /**
- * Tracks the baseline of `new-leader` in each cluster: the run's first leader, renewed at each fault. It is stored
+ * Tracks the baseline of `new-leader` in each cluster: the run's first leader, renewed at each fault and reset. It is stored
  * beside the events, because a long run discards the event of that leader's election. Pure.
  */
 
@@ -27,7 +27,20 @@ export class LeaderBaselines {
     if (event.type === 'leader-changed') this.#addChange(event);
   }
 
+  /** Whether a fault or an election has happened since the start, or since the last `reset`. */
+  get isDisturbed(): boolean {
+    return this.#hasFault || this.#changes.length > 0;
+  }
+
+  /** Makes the last leader of each cluster its baseline, as in a new run. */
+  reset(): void {
+    for (const change of this.#changes) this.#advanceTo(change);
+    this.#changes = [];
+    this.#hasFault = false;
+  }
+
   #addChange(change: LeaderChange): void {
+    if (this.#hasNewData(change)) this.#forgetTerms(change.cluster);
     const baseline = this.#of(change.cluster);
     if (baseline === undefined && !this.#hasFault) {
       this.#advanceTo(change);
@@ -36,6 +49,18 @@ export class LeaderBaselines {
 
     this.#changes = [...this.#changes.slice(1 - eventsMax), change];
     if (baseline !== undefined && baseline.name !== change.to) this.#set({ ...baseline, wasReplaced: true });
+  }
+
+  /** Whether the terms have started again, as after a restore by hand. No event reports a stale leader. */
+  #hasNewData({ cluster, from, term }: LeaderChange): boolean {
+    const known = this.#changes.findLast((change) => change.cluster === cluster)?.term ?? this.#of(cluster)?.term ?? 0;
+    return term !== null && (term < known || (term === known && from === null));
+  }
+
+  #forgetTerms(cluster: string): void {
+    const baseline = this.#of(cluster);
+    if (baseline !== undefined) this.#set({ ...baseline, term: 0 });
+    this.#changes = this.#changes.filter((change) => change.cluster !== cluster);
   }
 
   #renew({ type, targets, injectedMs }: FaultFacts): void {

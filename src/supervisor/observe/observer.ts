@@ -120,7 +120,7 @@ export class Observer {
         services: this.#options.services?.(),
         historyError: this.#options.historyError?.(),
         faults: this.#events.faults,
-        leaderBaselines: this.#events.leaderBaselines,
+        leaderBaselines: this.#events.baselines.all,
         events: this.#events.all,
         messages: this.#messages,
         colourIndexOf: (name) => this.#options.colourIndexOf(name),
@@ -206,6 +206,15 @@ export class Observer {
     if (polls.length > 0) await within(Promise.all(polls), timeoutMs);
     if (isFirst) this.#sampleLag();
     return this.observation();
+  }
+
+  /** From now on, `new-leader` requires another election, as in a new run. `timeoutMs` is that of the members' status. */
+  async resetLeaderBaselines(timeoutMs: number): Promise<void> {
+    if (!this.#events.baselines.isDisturbed) return;
+    // The last election may not have been reported yet.
+    await this.pollRoles(timeoutMs);
+    this.#events.baselines.reset();
+    this.#dirty = true;
   }
 
   /** Resolves to an observation with current roles. Unlike `poll`, it waits neither for paused members nor for health checks. */

@@ -5,7 +5,7 @@ import { DeclaredLeadership } from './declared-leadership.ts';
 import { LeaderBaselines } from './leader-baselines.ts';
 import { type LeadershipInput, noLeadership, stepLeadership } from './leadership.ts';
 import { deposedBy } from './links.ts';
-import { type ClusterFacts, eventsMax, type FaultFacts, type LeaderBaseline, type RunEvent } from './model.ts';
+import { type ClusterFacts, eventsMax, type FaultFacts, type RunEvent } from './model.ts';
 import { effectiveAt } from './upgrade.ts';
 
 export class RunEvents {
@@ -13,7 +13,7 @@ export class RunEvents {
   readonly #followers = new Set<(event: RunEvent) => void>();
   #leadership = noLeadership;
   readonly #declared = new DeclaredLeadership();
-  readonly #baselines = new LeaderBaselines();
+  readonly baselines = new LeaderBaselines();
   #all: readonly RunEvent[] = [];
   #faults: readonly FaultFacts[] = [];
   #closed = false;
@@ -36,10 +36,6 @@ export class RunEvents {
     return this.#declared.facts;
   }
 
-  get leaderBaselines(): readonly LeaderBaseline[] {
-    return this.#baselines.all;
-  }
-
   get isFollowed(): boolean {
     return this.#followers.size > 0;
   }
@@ -56,7 +52,7 @@ export class RunEvents {
     const atMs = Math.max(event.atMs, this.#all.at(-1)?.atMs ?? 0);
     const ordered = { ...event, atMs };
     this.#all = [...(this.#all.length < eventsMax ? this.#all : this.#all.slice(1 - eventsMax)), ordered];
-    this.#baselines.add(ordered);
+    this.baselines.add(ordered);
     for (const follower of this.#followers) follower(ordered);
     this.#onChanged();
   }

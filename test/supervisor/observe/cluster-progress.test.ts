@@ -150,6 +150,8 @@ describe('the baseline of new-leader', () => {
       [elected(2), ...Array<RunEvent>(eventsMax).fill(delay)],
     ],
     ['a lower term after a restore', 'new', 2, [elected(9), injected('restore', 'etcd1'), elected(2)]],
+    ['an election after a restore by hand and a kill', 'new', 3, [elected(6), delay, elected(2), delay, elected(3)]],
+    ['the leader of a restore by hand, after a fault', 'old', 2, [elected(6), delay, elected(2), delay]],
     ['a leader after the restore of another cluster', 'old', 2, [elected(2), injected('restore', 'other'), delay]],
     ['the first leader without terms', 'old', null, [elected(null), elected(null)]],
     ['a leader without terms that has returned', 'new', null, [elected(null), elected(null, 'etcd2'), elected(null)]],
@@ -158,8 +160,20 @@ describe('the baseline of new-leader', () => {
     for (const event of events) stored.add(event);
     const now = run([[{ clusterId: 'c', role: 'leader', term }]], stored.all);
 
-    const problem = newLeaderProblem({ ...now, leaderBaselines: stored.leaderBaselines });
+    const problem = newLeaderProblem({ ...now, leaderBaselines: stored.baselines.all });
     expect(problem).toEqual(age === 'new' ? null : expect.stringContaining('as before'));
+  });
+
+  it('does not count the election of the previous test after a reset', () => {
+    const events = [elected(2), delay, elected(3)];
+    const baselines = new LeaderBaselines(events);
+    baselines.reset();
+    const problemIn = (term: number) =>
+      newLeaderProblem({
+        ...run([[{ clusterId: 'c', role: 'leader', term }]], events),
+        leaderBaselines: baselines.all,
+      });
+    expect([problemIn(3), problemIn(4)]).toEqual([expect.stringContaining('as before'), null]);
   });
 
   it('without a fault requires an election in one of two clusters', () => {
