@@ -1,4 +1,7 @@
-/** Finds the shell scripts of a scenario that can pass although a part of them has failed or has not run. Pure. */
+/**
+ * Finds the shell scripts of a scenario that can pass although a part of them has failed or has not run. These rules
+ * are frozen: each further guess about a script's text would misread another script. Pure.
+ */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
@@ -41,10 +44,14 @@ export function* scriptWarnings(scenario: Scenario): Generator<LintWarning> {
       yield { code: 'ignored-exit-code', path, target: 'key', message, hint };
     }
 
-    const negated = unchecked === undefined ? firstUncheckedNegation(statements) : undefined;
-    if (negated !== undefined) {
-      const message = `set -e does not stop at a command with !, so a failure in line ${negated.line} of this script is ignored`;
-      yield { code: 'ignored-exit-code', path, target: 'key', message, hint: 'append || exit 1' };
+    const hasErrexit = commandsIn(statements).some((command) => choosesErrexit(command, '-'));
+    const missed = unchecked === undefined && hasErrexit ? firstMissedByErrexit(statements, true) : undefined;
+    if (missed !== undefined) {
+      const [what, hint] = missed.isNegated
+        ? ['a command with !', 'append || exit 1']
+        : ['[[ ]] or (( )) on macOS', 'use test, which every shell has'];
+      const message = `set -e does not stop at ${what}, so a failure in line ${missed.line} of this script is ignored`;
+      yield { code: 'ignored-exit-code', path, target: 'key', message, hint };
     }
 
     const abandoned = firstAbandoned(statements);
@@ -82,43 +89,88 @@ function* scriptsIn(scenario: Scenario): Generator<{ readonly script: string; re
 
 /**
  * Returns the first statement whose exit code nothing reads, unless `set -e` or `set +e` precedes it. `isLastChecked`
- * says whether the exit code of the list as a whole is read.
+ * says whether the exit code of the list as a whole is read. `isLoopBody` says that the list is repeated.
  */
-function firstUnchecked(statements: readonly Statement[], isLastChecked: boolean): Statement | undefined {
+function firstUnchecked(
+  statements: readonly Statement[],
+  isLastChecked: boolean,
+  isLoopBody = false,
+): Statement | undefined {
   // A list such as `echo down; exit 75` fails whatever its other commands do.
   if (/^exit [1-9]/.test(statements.at(-1)?.commands[0]?.words.join(' ') ?? '')) return undefined;
 
   for (const [index, statement] of statements.entries()) {
     const { commands, isBackground } = statement;
-    if (commands.some(choosesErrexit)) return undefined;
+    if (commands.some((command) => choosesErrexit(command))) return undefined;
     if (isBackground) continue;
 
     const next = statements[index + 1];
     const isChecked = handlesFailure(statement) || (next === undefined ? isLastChecked : readsExitCode(next));
-    if (!isChecked && commands.some(canFail)) return statement;
+    // In `for i in 1 2 3; do check && break; sleep 1; done`, sleep hides that every attempt has failed.
+    const endsRetry = isLoopBody && next === undefined && commandsIn(statements).some(leavesOnSuccess);
+    if (!isChecked && commands.some((command) => canFail(command) && (endsRetry || !isPlainOutputOrPause(command))))
+      return statement;
 
     for (const { words, bodies, isFunctionDefinition } of commands) {
       // In `until check; do sleep 1; done`, the condition decides.
       if (isFunctionDefinition || words[0] === 'until') continue;
       // A `for` loop has the exit code of its last iteration only.
-      const [nested] = bodies.flatMap((body) => firstUnchecked(body, isChecked && words[0] !== 'for') ?? []);
+      const [nested] = bodies.flatMap(
+        (body) => firstUnchecked(body, isChecked && words[0] !== 'for', isLoop(words)) ?? [],
+      );
       if (nested !== undefined) return nested;
     }
   }
   return undefined;
 }
 
-/** Returns the first `! check` whose exit code nothing reads. Such a statement has no other purpose. */
-function firstUncheckedNegation(statements: readonly Statement[]): Statement | undefined {
-  return statements.find(({ isNegated, commands }, index) => {
+/**
+ * Returns the first check whose failure neither stops the script under `set -e` nor is read: `! check` in any shell, and
+ * `[[ … ]]` or `(( … ))` in bash 3.2, which is /bin/sh on macOS.
+ */
+function firstMissedByErrexit(statements: readonly Statement[], isLastChecked: boolean): Statement | undefined {
+  for (const [index, statement] of statements.entries()) {
+    const { commands, isNegated } = statement;
     const next = statements[index + 1];
+    const isRead = next === undefined ? isLastChecked : readsExitCode(next);
     const isPipeline = commands.every(({ operator }) => operator === null || operator === '|');
-    return isNegated && isPipeline && next !== undefined && !readsExitCode(next);
-  });
+    if (!isRead && ((isNegated && isPipeline) || isBashTest(statement))) return statement;
+
+    for (const { words, bodies, isFunctionDefinition } of commands) {
+      // A function or a subshell fails as a whole, which `set -e` notices.
+      const isChecked = isFunctionDefinition || words[0] === '(' || ((isRead || !isPipeline) && !isLoop(words));
+      const [nested] = bodies.flatMap((body) => firstMissedByErrexit(body, isChecked) ?? []);
+      if (nested !== undefined) return nested;
+    }
+  }
+  return undefined;
 }
 
-function choosesErrexit({ words: [name, ...options] }: ShellCommand): boolean {
-  return name === 'set' && options.some((option) => /^[-+][a-zA-Z]*e|^errexit$/.test(option));
+/** The parser splits `[[ a && b ]]` into two commands, and takes `(( a ))` for a subshell within a subshell. */
+function isBashTest({ commands }: Statement): boolean {
+  const [first] = commands;
+  if (first?.words[0] === '[[') return commands.at(-1)?.words.at(-1) === ']]';
+  const inner = first?.words[0] === '(' && commands.length === 1 ? first.bodies.flat() : [];
+  return inner.length === 1 && inner.every((one) => one.commands.length === 1 && one.commands[0]?.words[0] === '(');
+}
+
+function choosesErrexit({ words: [name, ...options] }: ShellCommand, signs = '-+'): boolean {
+  const isErrexit = (option: string, at: number) => /^.[a-zA-Z]*e/.test(option) || options[at + 1] === 'errexit';
+  return name === 'set' && options.some((option, at) => signs.includes(option.charAt(0)) && isErrexit(option, at));
+}
+
+function isLoop([keyword = '']: readonly string[]): boolean {
+  return ['for', 'while', 'until'].includes(keyword);
+}
+
+function leavesOnSuccess({ words: [name, code = '0'] }: ShellCommand): boolean {
+  return name === 'break' || (name === 'exit' && code === '0');
+}
+
+/** With a substitution or a redirection, `echo` and `sleep` may stand for something that fails. */
+function isPlainOutputOrPause({ words }: ShellCommand): boolean {
+  const isPlain = !words.some((word, at) => /`|\$\((?!\()/.test(word) || (/^>/.test(word) && words[at + 1] !== '2'));
+  return (words[0] === 'echo' || words[0] === 'sleep') && isPlain;
 }
 
 /** True for `check || true`, and for `check && exit 1`. */
