@@ -2,7 +2,7 @@
 
 import { isatty } from 'node:tty';
 import { counted } from '../base/english.ts';
-import type { Notice } from '../base/notice.ts';
+import { isWarning, type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { causeNotes, causesOf, earliest, outputTitle, rerunCommand } from '../chaos/evidence/causes.ts';
@@ -24,6 +24,7 @@ export class ChaosScreen {
   readonly #hasColour: boolean;
   /** Whether a line can be replaced. */
   readonly #isLive = isatty(1) && process.env['TERM'] !== 'dumb';
+  readonly #stackWarnings = new Set<string>();
   #startMs = 0;
   #status = '';
 
@@ -114,7 +115,12 @@ export class ChaosScreen {
     for (const text of notes) this.#print(`    ${oneLine(text)}`);
   }
 
+  /** Shows a warning about the stack once, because `--repeat` and further scenarios would repeat it. */
   report(notice: Redacted<Notice>): void {
+    if (isWarning(notice) && notice.code === 'stack') {
+      if (this.#stackWarnings.has(noticeText(notice))) return;
+      this.#stackWarnings.add(noticeText(notice));
+    }
     this.#clear();
     complain(notice);
     this.#draw();

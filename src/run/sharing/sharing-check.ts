@@ -33,9 +33,6 @@ const observationIntervalMs = 1_000;
 /** With these arguments etcd opens no folder. */
 const helpFlag = /\s--?(?:version|h|help)(?:\s|$)/;
 
-/** The warnings of this process. `--repeat` and further scenarios would repeat them. */
-const warned = new Set<string>();
-
 export class SharingCheck {
   /** Gets the reason if a process that has already started turns out to use what is not the test's. */
   onRefused: (reason: string) => void = () => {};
@@ -51,6 +48,7 @@ export class SharingCheck {
   readonly #accepted = new Set<string>();
   /** When the open files of a process were first and last listed. */
   readonly #observations = new Map<string, { readonly firstMs: number; readonly lastMs: number }>();
+  readonly #warned = new Set<string>();
   #shimTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
   /** Data that a process of this run has created, as by copying a fixture, is the test's own. */
@@ -92,10 +90,10 @@ export class SharingCheck {
     }
   }
 
-  /** Reports a warning, unless a run of this process has reported it before. */
+  /** Reports a warning, unless this run has reported it before. */
   warnOnce(text: string): void {
-    if (!warned.has(text)) this.#report(warning(text));
-    warned.add(text);
+    if (!this.#warned.has(text)) this.#report(warning(text));
+    this.#warned.add(text);
   }
 
   close(): void {
