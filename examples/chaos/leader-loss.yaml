@@ -6,7 +6,9 @@ load: { puts: 50/s, gets: 50/s, watchers: 3 }
 steps:
   - repeat: 3
     do:
-      - { fault: kill leader, for: 2s } # the next step begins at once; the member comes back after 2 s
+      - { fault: kill leader } # the member stays down, so the others must elect a leader without it
       - { wait: new-leader, within: 10s }
+      - { wait: 1s } # clients write to the new leader
+      - { fault: heal --all }
       - { wait: caught-up, within: 30s } # includes the member that was killed
 expect: { lostWrites: 0, linearizable: true, leaderless: < 5s }

@@ -4,8 +4,10 @@
 cluster: { recovery: etcd }
 load: { puts: 50/s, gets: 50/s, watchers: 3 }
 steps:
-  - { fault: partition --leader-inbound, for: 5s }
-  - { wait: new-leader, within: 10s }
+  - { fault: partition --leader-inbound }
+  - { wait: new-leader, within: 15s }
+  - { wait: 1s }
+  - { fault: heal --all }
   - { wait: caught-up, within: 30s }
   - { fault: "partition --link 'leader>follower'", for: 4s }
   - { wait: caught-up, within: 30s }

@@ -7,7 +7,9 @@ load: { puts: 50/s, gets: 100/s, locks: 5/s }
 steps:
   - repeat: 2
     do:
-      - { fault: pause leader, for: 3s }
+      - { fault: pause leader }
       - { wait: new-leader, within: 10s }
+      - { wait: 2s } # clients write to the new leader
+      - { fault: heal --all }
       - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, linearizable: true, locks: true }

@@ -5,6 +5,7 @@ chaos:
   variables:
     # A job that reaches its own timeout uploads no artifacts.
     RUNNER_SCRIPT_TIMEOUT: 15m
+    CHAOS_FLAGS: --fail-on-warnings
   script:
     - npm ci
     # Add the folder `found` once you have committed a finding of `chaos explore`.

@@ -17,7 +17,16 @@ export const bundledExamples = ['clock-jump', 'full-disk', 'slow-disk', 'upgrade
 
 /** Runs an example, and fails with everything that did not pass. `etcd` is what `--etcd` takes. */
 export async function passes(name: string, etcd: string): Promise<void> {
-  const args = ['chaos', 'run', `${root}/examples/chaos/${name}.yaml`, '--output', 'json', '--etcd', etcd];
+  const args = [
+    'chaos',
+    'run',
+    `${root}/examples/chaos/${name}.yaml`,
+    '--output',
+    'json',
+    '--etcd',
+    etcd,
+    '--fail-on-warnings',
+  ];
   const { stdout, stderr, exitCode } = await execa(`${root}/bin/clusterctl`, args, { reject: false });
   const scenarios: readonly ScenarioResult[] = stdout === '' ? [] : JSON.parse(stdout).scenarios;
   const bad = scenarios.flatMap(({ steps, checks }) => [...steps, ...checks]).filter((one) => one.outcome !== 'passed');

@@ -6,11 +6,14 @@ run: node shop.js "./${QUEUE:-queue.js}"
 load: false # the application is load enough
 steps:
   - { wait: 2s }
-  - { fault: delay 100ms, for: 20s } # as between continents; so there is always an order on its way
   - repeat: 3
     do:
-      - { fault: kill leader, for: 1s }
+      - { fault: delay 100ms } # as between continents; so there is always an order on its way
+      - { wait: 2s }
+      - { fault: kill leader }
       - { wait: new-leader, within: 10s }
-      - { wait: 4s } # the member is back, and has caught up
+      - { wait: 2s }
+      - { fault: heal --all }
+      - { wait: caught-up, within: 30s }
 expect:
   exec: node audit.js

@@ -20,6 +20,8 @@ import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 const defaultExample = 'leader-loss';
 /** The examples name the schema by this path. */
 const schemaFile = 'chaos.schema.json';
+/** Ends each scenario that is written. */
+const strictLine = 'failOnWarnings: true # a pass with a warning is inconclusive\n';
 
 export const command = defineCommand({
   summary: 'Write an example of a scenario to start from',
@@ -50,10 +52,12 @@ export const command = defineCommand({
       );
     try {
       const file = isApplication ? copyApplication(name, path) : path;
-      if (!isApplication)
-        writeFileSync(file, hasActions ? actionsText(file, flags) : readOwnFile(join(examplesFolder, `${name}.yaml`)), {
-          flag: 'wx',
-        });
+      if (!isApplication) {
+        const text = hasActions
+          ? actionsText(file, flags)
+          : readOwnFile(join(examplesFolder, `${name}.yaml`)).toString();
+        writeFileSync(file, text + strictLine, { flag: 'wx' });
+      }
       const search = join(path, 'explore.yaml');
       const schema = join(dirname(file), schemaFile);
       writeFileSync(schema, `${JSON.stringify(scenarioJsonSchema(), null, 2)}\n`);
@@ -92,7 +96,8 @@ function copyApplication(name: string, folder: string): string {
   mkdirSync(folder);
   for (const file of files) {
     const text = readOwnFile(join(source, file)).toString();
-    writeFileSync(join(folder, file), text.replace(`$schema=../${schemaFile}`, `$schema=./${schemaFile}`));
+    const ending = file === scenario || file === 'explore.yaml' ? strictLine : '';
+    writeFileSync(join(folder, file), text.replace(`$schema=../${schemaFile}`, `$schema=./${schemaFile}`) + ending);
   }
   return join(folder, scenario);
 }
