@@ -8,7 +8,10 @@
 package clusterctl
 
 import (
+	"errors"
+	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"testing"
 )
@@ -56,14 +59,17 @@ type Cluster struct {
 
 // Start returns a new cluster, by default of three members, once it has a leader. The cluster ends
 // with the test, even if the test is killed. A test that fails logs the members' last lines.
+//
+// Warnings go to standard error. With the option "failOnWarnings", they also fail the test, at the
+// next [Cluster.Reset] or at its end.
 func Start(t testing.TB, options ...Options) *Cluster {
 	t.Helper()
 	s, err := openSession()
 	if err != nil {
 		t.Fatalf("clusterctl: %v", err)
 	}
-	t.Cleanup(s.close)
 	c := &Cluster{t: t, session: s}
+	t.Cleanup(c.close)
 	c.must("start", nil, options...)
 	t.Cleanup(c.logIfFailed)
 	return c
@@ -119,6 +125,12 @@ func (c *Cluster) Reset(options ...Options) {
 	c.must("reset", nil, options...)
 }
 
+// AcceptWarnings keeps the warnings with these codes from failing the test, until the next [Cluster.Reset].
+func (c *Cluster) AcceptWarnings(codes ...string) {
+	c.t.Helper()
+	c.must("accept-warnings", nil, Options{"codes": append([]string{}, codes...)})
+}
+
 // Log returns what a process has written since the cluster was started.
 func (c *Cluster) Log(name string) (log string) {
 	c.t.Helper()
@@ -133,8 +145,14 @@ func (c *Cluster) Call(command string, result any, options ...Options) error {
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
 	r, err := c.session.ask(command, result, options)
-	for _, warning := range r.Warnings {
-		c.t.Logf("clusterctl: warning: %s", warning)
+	// Without -v, go test hides the log of a test that passes.
+	for _, q := range r.Qualifiers {
+		fmt.Fprintf(os.Stderr, "clusterctl: %s: %s\n", c.t.Name(), q)
+	}
+	if len(r.Qualifiers) == 0 { // an older program sends none
+		for _, warning := range r.Warnings {
+			c.t.Logf("clusterctl: warning: %s", warning)
+		}
 	}
 	// Other goroutines may be reading the fields, so they are not written in vain.
 	if now := r.Cluster; now != nil && !(slices.Equal(c.Members, now.Members) && maps.Equal(c.Env, now.Env)) {
@@ -148,6 +166,16 @@ func (c *Cluster) must(command string, result any, options ...Options) {
 	if err := c.Call(command, result, options...); err != nil {
 		c.t.Fatalf("clusterctl: %s: %v", command, err)
 	}
+}
+
+// close returns when nothing of the cluster is left. Errorf keeps the test's own errors.
+func (c *Cluster) close() {
+	// Any other error means that the session is over already.
+	var refusal *Error
+	if err := c.Call("close", nil); errors.As(err, &refusal) && refusal.Code == "inconclusive" {
+		c.t.Errorf("clusterctl: %v", err)
+	}
+	c.session.wait()
 }
 
 func (c *Cluster) logIfFailed() {

@@ -56,6 +56,16 @@ func TestFailureShowsLastLinesAndLeavesNoData(t *testing.T) {
 	}
 }
 
+func TestWarningFailsTheTestUnlessItIsAccepted(t *testing.T) {
+	wantFailure(t, "[fault-already-over]", func(t testing.TB) {
+		c := clusterctl.Start(t, clusterctl.Options{"members": 1, "failOnWarnings": true})
+		c.During("restart etcd1", func(clusterctl.Fault) {})
+	})
+	c := clusterctl.Start(t, clusterctl.Options{"members": 1, "failOnWarnings": true})
+	c.AcceptWarnings("fault-already-over")
+	c.During("restart etcd1", func(clusterctl.Fault) {})
+}
+
 func TestMissingOrOtherProgramSaysHowToInstall(t *testing.T) {
 	for _, program := range []string{"no-such-clusterctl", "false", "echo"} {
 		t.Setenv("CLUSTERCTL_PROGRAM", program)
@@ -106,6 +116,11 @@ type recorder struct {
 func (r *recorder) Failed() bool { return r.failed }
 
 func (r *recorder) Logf(format string, args ...any) { r.output += fmt.Sprintf(format, args...) }
+
+func (r *recorder) Errorf(format string, args ...any) {
+	r.Logf(format, args...)
+	r.failed = true
+}
 
 func (r *recorder) Fatalf(format string, args ...any) {
 	r.Logf(format, args...)

@@ -40,6 +40,19 @@ type reply struct {
 	Result      json.RawMessage
 	Cluster     *Cluster
 	Warnings    []string
+	Qualifiers  []qualifier
+}
+
+// A qualifier is a blocker, a warning or a hint (docs/reference/warnings.md).
+type qualifier struct {
+	Level, Code, Text, Place string
+}
+
+func (q qualifier) String() string {
+	if q.Place != "" {
+		return fmt.Sprintf("%s: %s: %s [%s]", q.Level, q.Place, q.Text, q.Code)
+	}
+	return fmt.Sprintf("%s: %s [%s]", q.Level, q.Text, q.Code)
 }
 
 func openSession() (*session, error) {
@@ -107,11 +120,9 @@ func (s *session) abandon(cause error) error {
 	return &Error{Code: "closed", Message: message}
 }
 
-// close returns when nothing of the cluster is left.
-func (s *session) close() {
+// wait returns when the session has ended. Its exit code only repeats earlier errors.
+func (s *session) wait() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// The request fails only if the session is over, and the exit code repeats earlier errors.
-	_, _ = s.ask("close", nil, nil)
 	_ = s.process.Wait()
 }

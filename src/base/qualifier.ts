@@ -45,6 +45,12 @@ const table = {
   'idle-cut': { level: 'warning', isOfSteps: true },
   'missed-overlap': { level: 'warning', isOfSteps: true },
   'reused-election': { level: 'warning', isOfSteps: true },
+  'passed-after-fault': { level: 'warning', isOfSteps: true },
+  'outlasted-fault': { level: 'warning', isOfSteps: true },
+  'gap-ended-by-heal': { level: 'warning', isOfSteps: true },
+  'fault-already-over': { level: 'warning', isOfSteps: true },
+  'member-returned': { level: 'warning', isOfSteps: true },
+  'unchecked-cluster': { level: 'warning', isOfSteps: true },
 
   recovery: { level: 'hint', isInWarnings: true },
   'slow-start': { level: 'hint', isInWarnings: true },

@@ -13,6 +13,7 @@ import type { RunOptions } from '../run/options.ts';
 import { stateDirOf } from '../run/options.ts';
 import type { RunPlan } from '../run/plan.ts';
 import { planRun } from '../run/plan.ts';
+import type { Report } from '../run/report.ts';
 import type { Run } from '../run/run.ts';
 import { checkSnapshot, notRestorable, restoreMembers } from '../run/snapshot.ts';
 import type { DashboardConfig } from '../supervisor/config/settings.ts';
@@ -34,6 +35,8 @@ export interface RunHere {
   readonly flags: Values<typeof screenFlags>;
   /** Null if the run has no other purpose. It then ends by itself, or when it is told to. */
   readonly task: RunTask | null;
+  /** Gets the errors and warnings of the run. The default prints them. */
+  readonly report?: Report;
   /** Returns what shows the run. `dashboard` comes from `clusterctl.yaml`. */
   screenFor(dashboard: DashboardConfig): Promise<Result<RunScreen, string>>;
 }
@@ -44,8 +47,8 @@ const flushTimeoutMs = 1_000;
 const readerTimeoutMs = 30_000;
 
 /** Resolves to the exit code when nothing of the run is alive any more. */
-export async function runHere({ options, flags, task, screenFor }: RunHere): Promise<number> {
-  const reader = { report: complain, checkKeys: keyProblems };
+export async function runHere({ options, flags, task, report = complain, screenFor }: RunHere): Promise<number> {
+  const reader = { report, checkKeys: keyProblems };
   const read = await planRun(options, reader);
   const plan = read.ok ? await withAutoPorts(read.value, reader) : read;
   if (!plan.ok) return exitCode[plan.error];

@@ -65,6 +65,13 @@ export interface ClusterOptions {
   readonly stateDir?: string;
   /** How long it may take until everything is ready. The default is a minute. */
   readonly readyWithin?: Time;
+  /**
+   * After a warning, such as a fault without an effect or a crash of a process, the next `check()`, `reset()` or
+   * `close()` does its work and then rejects with the code `inconclusive`. The default is false.
+   */
+  readonly failOnWarnings?: boolean;
+  /** The codes of the warnings that `failOnWarnings` lets pass, such as `crash`. They are still emitted. */
+  readonly acceptWarnings?: readonly string[];
 }
 
 /** The paths of the files that a client needs, in PEM. They are named as the flags of etcdctl. */
@@ -402,6 +409,8 @@ export interface Cluster extends AsyncDisposable {
    */
   check(options?: CheckOptions): Promise<readonly PassedCheck[]>;
 
+  /** Like the option `acceptWarnings`, but only for the current test: until the next `reset()`. */
+  acceptWarnings(...codes: readonly string[]): void;
   /**
    * Makes the cluster empty and healthy for the next test. It stops the load without a check, heals all faults,
    * including those that are still being injected, starts members that are down, turns authentication off, and removes

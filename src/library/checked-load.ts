@@ -2,18 +2,25 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
 import { timeAxis } from '../chaos/history/time-axis.ts';
 import type { LoadedCluster, LoadTarget } from '../chaos/load/etcd/api.ts';
 import { LoadThread } from '../chaos/load/etcd/load-thread.ts';
 import { defaultLoad, loadPlan, operations } from '../chaos/load/etcd/plan.ts';
+import type { Span } from '../chaos/result/result.ts';
 import { judge } from '../chaos/runner/judge.ts';
 import { ClusterError, type Load, type LoadOptions, type PassedCheck } from './api.ts';
+import { monotonicMs } from './real-time.ts';
 import { milliseconds } from './time.ts';
-import { warn, warnOfUnknown } from './warnings.ts';
+import type { Warnings } from './warnings.ts';
 
 export class CheckedLoad implements Load {
   readonly thread: LoadThread;
+  /** On the clock of `monotonicMs`. */
+  readonly startMs = monotonicMs();
+  /** After `check`: the gaps that have met `writeGap`. */
+  readonly gaps: Span[] = [];
   readonly #history: string;
   readonly #isKept: boolean;
 
@@ -60,8 +67,9 @@ export class CheckedLoad implements Load {
     const regression = await this.thread.finish().catch((error: unknown) => {
       throw new ClusterError('inconclusive', messageOf(error));
     });
-    const { historyChecks } = await import('../chaos/runner/expect/history-checks.ts');
-    const results = historyChecks(this.#history, { promises: new Map(), writeGapMs }).map(judge);
+    const { historyChecks, ofOwnLoad } = await import('../chaos/runner/expect/history-checks.ts');
+    const onGap = (fromMs: number, toMs: number) => void this.gaps.push({ fromMs, toMs });
+    const results = historyChecks(this.#history, { promises: new Map(), writeGapMs, onGap }).map(ofOwnLoad).map(judge);
     if (!this.#isKept) rmSync(this.#history, { force: true });
     const broken = results.filter(({ outcome }) => outcome === 'failed');
     if (broken.length > 0) {
@@ -86,7 +94,7 @@ export class CheckedLoad implements Load {
 }
 
 /** Warns about unknown options, and about a load without operations, whose checks would have nothing to judge. */
-export function warnOfLoadOptions(options: LoadOptions): void {
+export function warnOfLoadOptions(options: LoadOptions, warnings: Warnings): void {
   // `compactions` and `valueBytes` are not in `LoadOptions`, but reach the plan like the other rates.
   const known = {
     puts: true,
@@ -105,9 +113,10 @@ export function warnOfLoadOptions(options: LoadOptions): void {
     compactions: true,
     valueBytes: true,
   } as const;
-  warnOfUnknown('load()', options, known);
+  warnings.ofUnknown('load()', options, known);
 
   const rates = operations.flatMap((operation) => options[operation] ?? []);
-  if (rates.length > 0 && rates.every((rate) => rate === 0))
-    warn('load() sends no requests, because all of its rates are 0: raise one, or omit them for the default load');
+  if (rates.length === 0 || rates.some((rate) => rate !== 0)) return;
+  const text = 'load() sends no requests, because all of its rates are 0: raise one, or omit them for the default load';
+  warnings.add([qualifier('empty-check', text)], { isReleased: true });
 }

@@ -5,8 +5,10 @@ import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable
 import type { StartInProcess } from '../base/in-process.ts';
 import { isWarning, type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
-import { atPlace } from '../base/qualifier.ts';
+import type { Qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { historyClock } from '../chaos/clock.ts';
+import { TestJudge } from '../chaos/runner/test-judge.ts';
 import { keptCertificates } from '../run/certificates.ts';
 import { firstCluster } from '../run/first-cluster.ts';
 import { closeQuickly, withHeadlessRun } from '../run/headless.ts';
@@ -21,7 +23,7 @@ import { controlFolder, socketPath } from '../supervisor/control/path.ts';
 import { runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ClusterErrorCode, Member } from './api.ts';
-import type { ClusterRequest, HostReady, HostReply, HostRequest } from './host-protocol.ts';
+import type { ClusterRequest, HostReady, HostReply, HostRequest, JudgeRequest } from './host-protocol.ts';
 
 /** Makes this process a host. `inProcess` starts members as objects; with null they are processes. */
 export function runHost(inProcess: StartInProcess | null): void {
@@ -72,6 +74,7 @@ function nextRequest(signal?: AbortSignal): Promise<HostRequest | 'gone'> {
   return new Promise((resolve) => {
     const leave = () => process.off('message', onMessage).off('disconnect', onMessage);
     const onMessage = (message: unknown = 'gone') => {
+      if (isJudgeRequest(message)) return;
       leave();
       resolve(message as HostRequest | 'gone'); // sent by our own library
     };
@@ -92,27 +95,52 @@ type HostEnd = Extract<HostReply, { readonly type: 'failed' | 'closed' }> | { re
 
 /** Runs a cluster until it ends, and resolves to the reason why it ended. */
 async function host(request: ClusterRequest, inProcess: StartInProcess | null): Promise<HostEnd> {
-  const warnings: string[] = [];
+  /** Those that the program has not been told yet. */
+  const qualifiers: Qualifier[] = [];
   const onNotice = (notice: Notice) => {
-    if (isWarning(notice)) warnings.push(plainText(atPlace(notice.place, notice.text)));
+    if (isWarning(notice))
+      qualifiers.push({ ...notice, text: plainText(notice.text), place: notice.place && plainText(notice.place) });
     report(notice);
   };
   const wanted = { ...request.cluster, ...(inProcess !== null && { inProcess }) };
   const ran = await withHeadlessRun(wanted, onNotice, async (run, { folders, stateDir }): Promise<HostEnd> => {
     const stop = (signal: NodeJS.Signals) => run.stop(signal === 'SIGINT' ? signal : 'SIGTERM');
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.on(signal, stop);
+    const stopJudging = serveJudge(run, qualifiers);
     try {
       run.supervisor.ownFolders(folders);
       const ready = await unlessInterrupted(becomeReady(run, request, stateDir));
       if (ready === 'gone' || 'type' in ready) return { type: 'over' };
       if (!ready.ok) return { type: 'failed', code: ready.error };
-      return await serve(run, { ...ready.value, warnings });
+      return await serve(run, { ...ready.value, qualifiers: qualifiers.splice(0) });
     } finally {
+      stopJudging();
       await closeQuickly(run, isRealEtcd);
       for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.off(signal, stop);
     }
   });
   return ran.ok ? ran.value : { type: 'failed', code: 'not-ready' };
+}
+
+/** Answers the requests to judge a test, until the returned function is called. Each reply also empties `ofRun`. */
+function serveJudge(run: Run, ofRun: Qualifier[]): () => void {
+  const judge = new TestJudge(run, historyClock, 'log() returns its output');
+  const onMessage = (message: unknown) => {
+    if (!isJudgeRequest(message)) return;
+    judge
+      .judge(message.event)
+      .then((found) => answer({ type: 'judged', id: message.id, qualifiers: [...ofRun.splice(0), ...found] }))
+      .catch(crash);
+  };
+  process.on('message', onMessage);
+  return () => {
+    process.off('message', onMessage);
+    judge.close();
+  };
+}
+
+function isJudgeRequest(message: unknown): message is JudgeRequest {
+  return typeof message === 'object' && message !== null && 'type' in message && message.type === 'judge';
 }
 
 /** Says that the cluster is ready, and resets it whenever the program asks. Resolves when it is to be closed. */
@@ -150,7 +178,7 @@ async function becomeReady(
   run: Run,
   { snapshot, readyWithinMs }: ClusterRequest,
   stateDir: string,
-): Promise<Result<Omit<HostReady, 'warnings'>, ClusterErrorCode>> {
+): Promise<Result<Omit<HostReady, 'qualifiers'>, ClusterErrorCode>> {
   const specs = run.supervisor.processes.map(({ spec }) => spec);
   const restored = snapshot === null ? ok(undefined) : await restoreMembers(specs, snapshot);
   if (!restored.ok && restored.error.type === 'data') {
@@ -168,7 +196,7 @@ async function becomeReady(
   return err('not-ready');
 }
 
-async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady, 'warnings'>> {
+async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady, 'qualifiers'>> {
   const folder = controlFolder();
   const specs = run.supervisor.processes.map(({ spec }) => spec);
   const tls = keptCertificates(stateDir)?.client ?? null;

@@ -2,6 +2,7 @@
  * The processes that run clusters for this program (`host-loop.ts`). A cluster keeps running while this program is blocked, and ends with it.
  * When a cluster is closed, its process stays for a moment: the next cluster starts much sooner in a process that already runs.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
@@ -10,10 +11,12 @@ import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable
 import { closedDebuggerFlags } from '../base/launch/debugger.ts';
 import { findNode } from '../base/launch/node.ts';
 import { isPacked } from '../base/own-files.ts';
+import type { Qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
+import type { TestEvent } from '../chaos/runner/test-judge.ts';
 import type { ResetRequest } from '../run/reset.ts';
 import { ClusterError } from './api.ts';
-import type { ClusterRequest, HostReply, HostRequest } from './host-protocol.ts';
+import type { ClusterRequest, HostReply, HostRequest, JudgeRequest } from './host-protocol.ts';
 import { clearTimeout, setTimeout } from './real-time.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
@@ -50,6 +53,7 @@ export class HostProcess {
   #output = '';
   #hasServed = false;
   #holds = 0;
+  #lastJudgeId = 0;
   #lastVerb: 'ref' | 'unref' = 'ref';
   /** The callbacks that wait for a reply. */
   readonly #waiting = new Set<(reply: HostReply | null) => void>();
@@ -121,6 +125,14 @@ export class HostProcess {
     return reply;
   }
 
+  /** Resolves to the qualifiers that follow from an event of a test. There are none if the cluster ends meanwhile. */
+  async judge(event: TestEvent): Promise<readonly Qualifier[]> {
+    this.#hold(true);
+    const reply = await this.#ask({ type: 'judge', id: ++this.#lastJudgeId, event });
+    this.#hold(false);
+    return reply?.type === 'judged' ? reply.qualifiers : [];
+  }
+
   /** Ends the cluster, and resolves when nothing of it is left. */
   async close(): Promise<void> {
     this.#hold(true);
@@ -140,12 +152,13 @@ export class HostProcess {
   }
 
   /** Resolves to the reply, or to null when the host has ended. */
-  #ask(request: HostRequest): Promise<HostReply | null> {
+  #ask(request: HostRequest | JudgeRequest): Promise<HostReply | null> {
     return new Promise((resolve) => {
       if (this.#hasExited) return resolve(null);
       const onReply = (reply: HostReply | null) => {
         // The answer to a reset may cross a `close`.
         if (reply?.type === 'reset' && request.type !== 'reset') return;
+        if (reply?.type === 'judged' && (request.type !== 'judge' || request.id !== reply.id)) return;
         this.#waiting.delete(onReply);
         resolve(reply);
       };

@@ -3,20 +3,29 @@
  * channel. If the channel closes, the host ends everything.
  */
 
+import type { Qualifier } from '../base/qualifier.ts';
 import type { LoadTarget } from '../chaos/load/etcd/api.ts';
+import type { TestEvent } from '../chaos/runner/test-judge.ts';
 import type { Recovery } from '../etcd/recovery.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { ResetProblem, ResetRequest } from '../run/reset.ts';
 import type { Certificates, ClusterErrorCode, Member } from './api.ts';
 
 /**
- * What a program asks for. `close` ends the cluster; another one may follow. Only `close` may be sent while a `reset`
- * has no answer.
+ * What a program asks for. `close` ends the cluster; another one may follow. Only `close` and `judge` may be sent
+ * while a `reset` has no answer.
  */
 export type HostRequest =
   | ({ readonly type: 'start' } & ClusterRequest)
   | ({ readonly type: 'reset' } & ResetRequest)
   | { readonly type: 'close' };
+
+/** May be sent at any time while a cluster runs. `id` is that of the reply. */
+export interface JudgeRequest {
+  readonly type: 'judge';
+  readonly id: number;
+  readonly event: TestEvent;
+}
 
 export interface ClusterRequest {
   readonly cluster: WantedCluster;
@@ -51,6 +60,7 @@ export type HostReply =
   | HostReady
   | { readonly type: 'failed'; readonly code: ClusterErrorCode }
   | { readonly type: 'reset'; readonly problem: ResetProblem | null; readonly members: readonly Member[] }
+  | { readonly type: 'judged'; readonly id: number; readonly qualifiers: readonly Qualifier[] }
   /** Nothing of the cluster is left. */
   | { readonly type: 'closed' };
 
@@ -67,7 +77,7 @@ export interface HostReady {
   /** The certificates for clients, if the cluster uses TLS. */
   readonly tls: Certificates | null;
   /** What is doubtful in the files of the run. */
-  readonly warnings: readonly string[];
+  readonly qualifiers: readonly Qualifier[];
   /** The environment variables for programs beside the run. */
   readonly variables: Readonly<Record<string, string>>;
 }

@@ -5,9 +5,9 @@ import { membersMax } from '../supervisor/formation.ts';
 import type { ClusterOptions } from './api.ts';
 import { etcdProgram, etcdPrograms, recoveryName, releaseName } from './etcd-program.ts';
 import { RunningCluster } from './running-cluster.ts';
-import { startSupervisor } from './supervisor-process.ts';
+import { type SupervisorProcess, startSupervisor } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
-import { warn, warnOfUnknown } from './warnings.ts';
+import { acceptedCodes, type ShowQualifier, Warnings } from './warnings.ts';
 
 const readyMs = 60_000;
 const knownOptions: Record<keyof ClusterOptions, true> = {
@@ -26,11 +26,29 @@ const knownOptions: Record<keyof ClusterOptions, true> = {
   env: true,
   stateDir: true,
   readyWithin: true,
+  failOnWarnings: true,
+  acceptWarnings: true,
 };
 
 /** Resolves when the cluster is ready. Rejects with a TypeError for invalid options, or with a ClusterError. */
-export async function openCluster(options: ClusterOptions): Promise<RunningCluster> {
-  warnOfUnknown('startCluster()', options, knownOptions);
+export async function openCluster(options: ClusterOptions, show: ShowQualifier): Promise<RunningCluster> {
+  const policy = {
+    failOnWarnings: options.failOnWarnings !== undefined && isOn(options.failOnWarnings, 'failOnWarnings'),
+    acceptWarnings: acceptedCodes(options.acceptWarnings ?? []),
+  };
+  const warnings = new Warnings(policy, show);
+  warnings.ofUnknown('startCluster()', options, knownOptions);
+  try {
+    const supervisor = await startWith(options);
+    if (options.procfile !== undefined) warnings.add(supervisor.ready.qualifiers, { isReleased: true });
+    return new RunningCluster(supervisor, warnings);
+  } catch (error) {
+    warnings.endTest();
+    throw error;
+  }
+}
+
+function startWith(options: ClusterOptions): Promise<SupervisorProcess> {
   const { etcd: wanted } = options;
   const programs = typeof wanted === 'string' || wanted === undefined ? [] : etcdPrograms(wanted);
   const {
@@ -77,9 +95,7 @@ export async function openCluster(options: ClusterOptions): Promise<RunningClust
   };
   const readyWithinMs = milliseconds(readyWithin, 'readyWithin');
   const host = hasProcesses ? 'host' : 'member-host';
-  const supervisor = await startSupervisor(host, { cluster, snapshot: snapshot ?? null, readyWithinMs }, env);
-  if (procfile !== undefined) for (const warning of supervisor.ready.warnings) warn(warning);
-  return new RunningCluster(supervisor);
+  return startSupervisor(host, { cluster, snapshot: snapshot ?? null, readyWithinMs }, env);
 }
 
 /** Reads an option that is on by default. */

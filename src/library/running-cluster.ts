@@ -2,8 +2,10 @@
 
 import { Activity } from '../base/activity.ts';
 import { pollUntil } from '../base/poll-until.ts';
+import { type Qualifier, qualifier, qualifiersOf } from '../base/qualifier.ts';
 import { err, ok } from '../base/result.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
+import type { TestEvent } from '../chaos/runner/test-judge.ts';
 import type { FaultCommand } from '../faults/table.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
@@ -12,11 +14,12 @@ import {
   type ClusterMilestone,
   followedLeaders,
   milestoneCheck,
+  removedMembers,
   withClusters,
   withNewLeader,
 } from '../supervisor/observe/cluster-progress.ts';
 import { ineffectiveWarnings } from '../supervisor/observe/event-text.ts';
-import type { Observation, RunEvent } from '../supervisor/observe/model.ts';
+import type { FaultFacts, Observation, RunEvent } from '../supervisor/observe/model.ts';
 import {
   type Certificates,
   type CheckOptions,
@@ -64,7 +67,7 @@ import { writtenSince } from './process-log.ts';
 import { monotonicMs, setTimeout } from './real-time.ts';
 import type { SupervisorProcess } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
-import { warn, warnOfMisses, warnOfUnknown } from './warnings.ts';
+import { acceptedCodes, type Warnings } from './warnings.ts';
 
 const timeoutMs = 10_000;
 /** How long the members may take to catch up before a check, or in a reset. */
@@ -93,9 +96,17 @@ const changeKeys = {
 // Node 20 does not give this symbol to a sandbox such as Jest's jsdom, where `await using` would then fail.
 if (Symbol.asyncDispose === undefined) Object.assign(Symbol, { asyncDispose: Symbol.for('nodejs.asyncDispose') });
 
+/** The moment at which the block of `during` begins. */
+export interface BlockStart {
+  /** On the clock of `monotonicMs`. */
+  readonly atMs: number;
+  readonly isUnderFault: boolean;
+}
+
 export class RunningCluster implements Cluster {
   readonly tls: Certificates | null;
   readonly #supervisor: SupervisorProcess;
+  readonly #warnings: Warnings;
   #members: readonly Member[];
   #load: Promise<CheckedLoad> | null = null;
   /** Until a load is judged, no other one may begin, because it would write to the same file. */
@@ -106,10 +117,8 @@ export class RunningCluster implements Cluster {
   /** Pending calls that change the cluster. The supervisor may not have received all their requests yet. */
   readonly #changes = new Activity();
 
-  /** Called with the `note` of a fault. */
-  onNote: (note: string) => void = () => {};
-
-  constructor(supervisor: SupervisorProcess) {
+  constructor(supervisor: SupervisorProcess, warnings: Warnings) {
+    this.#warnings = warnings;
     this.#supervisor = supervisor;
     this.#members = supervisor.ready.members;
     this.tls = supervisor.ready.tls;
@@ -136,18 +145,20 @@ export class RunningCluster implements Cluster {
   }
 
   async leader(options: WaitOptions = {}): Promise<Leader> {
-    warnOfUnknown('leader()', options, { within: true });
+    this.#warnings.ofUnknown('leader()', options, { within: true });
     return this.#leaderIn(await this.#until('leader', options));
   }
 
   async newLeader(options: WaitOptions = {}): Promise<Leader> {
-    warnOfUnknown('newLeader()', options, { within: true });
+    this.#warnings.ofUnknown('newLeader()', options, { within: true });
+    const startMs = monotonicMs();
     const observation = await this.#until('new-leader', options);
+    await this.#judge({ type: 'succeeded', name: 'the wait for a new leader', tookMs: monotonicMs() - startMs });
     return this.#leaderIn(withNewLeader(observation)[0] ?? observation);
   }
 
   async caughtUp(options: WaitOptions = {}): Promise<void> {
-    warnOfUnknown('caughtUp()', options, { within: true });
+    this.#warnings.ofUnknown('caughtUp()', options, { within: true });
     await this.#until('caught-up', options);
   }
 
@@ -163,7 +174,7 @@ export class RunningCluster implements Cluster {
   }
 
   async kill(target: Target, options: KillOptions = {}): Promise<Fault> {
-    warnOfUnknown('kill()', options, {
+    this.#warnings.ofUnknown('kill()', options, {
       for: true,
       loseUnsynced: true,
       tearWal: true,
@@ -171,22 +182,23 @@ export class RunningCluster implements Cluster {
       keep: true,
       before: true,
     });
-    if (options.before) warnOfUnknown('kill()', options.before, { call: true, file: true, nth: true, during: true });
+    if (options.before)
+      this.#warnings.ofUnknown('kill()', options.before, { call: true, file: true, nth: true, during: true });
     return this.#inject(killFault(target, options));
   }
 
   async stop(target: Target, options: FaultOptions = {}): Promise<Fault> {
-    warnOfUnknown('stop()', options, { for: true });
+    this.#warnings.ofUnknown('stop()', options, { for: true });
     return this.#inject(processFault('stop', target, options));
   }
 
   async pause(target: Target, options: FaultOptions = {}): Promise<Fault> {
-    warnOfUnknown('pause()', options, { for: true });
+    this.#warnings.ofUnknown('pause()', options, { for: true });
     return this.#inject(processFault('pause', target, options));
   }
 
   async restart(target: Target, options: RestartOptions = {}): Promise<void> {
-    warnOfUnknown('restart()', options, { etcd: true, etcdVersion: true });
+    this.#warnings.ofUnknown('restart()', options, { etcd: true, etcdVersion: true });
     const { etcd, etcdVersion } = options;
     const release = etcdVersion === undefined ? {} : { etcdVersion: releaseName(etcdVersion) };
     if (etcd === undefined) return void (await this.#execute({ type: 'restart', target, ...release }));
@@ -213,7 +225,7 @@ export class RunningCluster implements Cluster {
   }
 
   async partition(shape: PartitionShape, options: PartitionOptions = {}): Promise<Fault> {
-    warnOfUnknown('partition()', shape, {
+    this.#warnings.ofUnknown('partition()', shape, {
       isolate: true,
       halves: true,
       bridge: true,
@@ -221,45 +233,45 @@ export class RunningCluster implements Cluster {
       links: true,
       leader: true,
     });
-    warnOfUnknown('partition()', options, { ...messageKeys, mode: true });
+    this.#warnings.ofUnknown('partition()', options, { ...messageKeys, mode: true });
     return this.#inject(partitionFault(shape, options));
   }
 
   async delay(by: Time, options: LinkOptions & { readonly jitter?: Time } = {}): Promise<Fault> {
-    warnOfUnknown('delay()', options, { ...linkKeys, jitter: true });
+    this.#warnings.ofUnknown('delay()', options, { ...linkKeys, jitter: true });
     return this.#inject(delayFault(by, options));
   }
 
   async loss(share: number, options: LinkOptions = {}): Promise<Fault> {
-    warnOfUnknown('loss()', options, linkKeys);
+    this.#warnings.ofUnknown('loss()', options, linkKeys);
     return this.#inject(lossFault(share, options));
   }
 
   async rate(bytesPerSecond: number, options: LinkOptions): Promise<Fault> {
-    warnOfUnknown('rate()', options, linkKeys);
+    this.#warnings.ofUnknown('rate()', options, linkKeys);
     return this.#inject(rateFault(bytesPerSecond, options));
   }
 
   async cutAfter(bytes: number, options: LinkOptions): Promise<Fault> {
-    warnOfUnknown('cutAfter()', options, linkKeys);
+    this.#warnings.ofUnknown('cutAfter()', options, linkKeys);
     return this.#inject(cutAfterFault(bytes, options));
   }
 
   async disk(target: Target, trouble: DiskTrouble, options: FaultOptions = {}): Promise<Fault> {
-    warnOfUnknown('disk()', trouble, { slow: true, fail: true, full: true, short: true });
-    warnOfUnknown('disk()', options, { for: true });
+    this.#warnings.ofUnknown('disk()', trouble, { slow: true, fail: true, full: true, short: true });
+    this.#warnings.ofUnknown('disk()', options, { for: true });
     return this.#inject(diskFault(target, trouble, options));
   }
 
   async clock(target: Target, trouble: ClockTrouble, options: FaultOptions = {}): Promise<Fault> {
-    warnOfUnknown('clock()', trouble, { jump: true, strobe: true, drift: true });
-    warnOfUnknown('clock()', options, { for: true });
+    this.#warnings.ofUnknown('clock()', trouble, { jump: true, strobe: true, drift: true });
+    this.#warnings.ofUnknown('clock()', options, { for: true });
     return this.#inject(clockFault(target, trouble, options));
   }
 
   async starve(target: Target, of: Shortage, options: FaultOptions = {}): Promise<Fault> {
-    warnOfUnknown('starve()', of, { cpu: true, files: true, memory: true });
-    warnOfUnknown('starve()', options, { for: true });
+    this.#warnings.ofUnknown('starve()', of, { cpu: true, files: true, memory: true });
+    this.#warnings.ofUnknown('starve()', options, { for: true });
     return this.#inject(starveFault(target, of, options));
   }
 
@@ -268,34 +280,44 @@ export class RunningCluster implements Cluster {
     what: 'wal' | 'database' | 'snapshot' | 'wipe',
     options: FaultOptions & Forceable = {},
   ): Promise<Fault> {
-    warnOfUnknown('damage()', options, { for: true, force: true });
+    this.#warnings.ofUnknown('damage()', options, { for: true, force: true });
     return this.#inject(damageFault(target, what, options));
   }
 
   async change(change: ClusterChange, options: FaultOptions = {}): Promise<Fault> {
     if (typeof change === 'object') {
-      warnOfUnknown('change()', change, changeKeys);
-      if ('restore' in change) warnOfUnknown('change()', change.restore, { bumpRevision: true, force: true });
+      this.#warnings.ofUnknown('change()', change, changeKeys);
+      if ('restore' in change)
+        this.#warnings.ofUnknown('change()', change.restore, { bumpRevision: true, force: true });
     }
-    warnOfUnknown('change()', options, { for: true });
+    this.#warnings.ofUnknown('change()', options, { for: true });
     return this.#inject(changeFault(change, options));
   }
 
   async fault(line: string): Promise<Fault> {
-    const { fault } = await this.executeLine(line, warn);
+    const { fault } = await this.executeLine(line);
     const heal = async () => {};
     return fault ?? { id: '', targets: [], heal, [Symbol.asyncDispose]: heal };
   }
 
   /** Carries out a line of `clusterctl fault`. `fault` is null if the line has injected nothing. */
-  executeLine(line: string, onWarning: (text: string) => void): Promise<FaultReply & { readonly fault: Fault | null }> {
+  executeLine(line: string): Promise<FaultReply & { readonly fault: Fault | null }> {
     return this.#changes.track(async () => {
       // The table of faults is loaded only by programs that use it.
       const { parseFaultLine } = await import('./fault-line.ts');
-      const command = parseFaultLine(line, onWarning);
+      const command = parseFaultLine(line, (text) => this.qualify(qualifier('bare-share', text)));
       const reply = await this.#carryOut(command);
       return { ...reply, fault: command.type === 'list' || command.type === 'heal' ? null : this.#faultOf(reply) };
     });
+  }
+
+  /** Adds an item that the field `warnings` of a session has too. */
+  qualify(item: Qualifier): void {
+    this.#warnings.add([item], { isReleased: true });
+  }
+
+  acceptWarnings(...codes: readonly string[]): void {
+    this.#warnings.accept(acceptedCodes(codes));
   }
 
   async heal(): Promise<void> {
@@ -304,9 +326,30 @@ export class RunningCluster implements Cluster {
 
   async during<T>(fault: Fault | Promise<Fault>, block: (fault: Fault) => T | Promise<T>): Promise<T> {
     const injected = await fault;
-    const { faults = [injected], hint, doubt, lostWrites } = this.#injections.get(injected.id) ?? {};
+    return this.finishDuring(injected, await this.beginDuring(injected), () => block(injected));
+  }
+
+  /** The first half of `during`, for a session, whose client runs the block between two requests. */
+  async beginDuring({ id }: Fault): Promise<BlockStart> {
+    const { faults } = await this.#execute({ type: 'list' });
+    return { atMs: monotonicMs(), isUnderFault: faults.some((active) => active.id === id) };
+  }
+
+  /** Runs the rest of the block, judges it, and heals the fault. */
+  async finishDuring<T>(injected: Fault, start: BlockStart, block: () => T | Promise<T>): Promise<T> {
+    const reply = this.#injections.get(injected.id);
+    const { faults = [injected], hint, doubt, lostWrites } = reply ?? {};
+    const [facts] = reply?.faults ?? [];
+    if (!start.isUnderFault && facts !== undefined) this.#warnOfEnd(facts);
     try {
-      const result = await block(injected);
+      const result = await block();
+      if (facts?.healsMs != null)
+        await this.#judge({
+          type: 'succeeded',
+          name: 'the block of during',
+          mayBeLong: true,
+          tookMs: monotonicMs() - start.atMs,
+        });
       // A power failure always kills its process, but that alone does not test durability.
       if (lostWrites !== undefined && doubt !== undefined) throw new ClusterError('inconclusive', doubt);
       const effects = await Promise.all(faults.map(({ id }) => this.#hadEffect(id)));
@@ -319,7 +362,7 @@ export class RunningCluster implements Cluster {
   }
 
   async load(options: LoadOptions = {}): Promise<Load> {
-    warnOfLoadOptions(options);
+    warnOfLoadOptions(options, this.#warnings);
     if (this.#isChecking) throw stillChecking();
     if (this.#load !== null) throw new ClusterError('refused', 'a load is already running: call check() first');
     // Report a closed or exited cluster directly. The load would only report missing responses.
@@ -340,7 +383,7 @@ export class RunningCluster implements Cluster {
   }
 
   async check(options: CheckOptions = {}): Promise<readonly PassedCheck[]> {
-    warnOfUnknown('check()', options, { writeGap: true, within: true });
+    this.#warnings.ofUnknown('check()', options, { writeGap: true, within: true });
     const { writeGap, within = recoveryMs } = options;
     const writeGapMs = writeGap === undefined ? null : milliseconds(writeGap, 'writeGap');
     if (this.#isChecking) throw stillChecking();
@@ -349,25 +392,32 @@ export class RunningCluster implements Cluster {
       const load = await this.#load;
       if (load === null) throw new ClusterError('refused', 'there is nothing to check: call load() first');
       await this.heal();
+      await this.#judge({ type: 'ended' });
+      await this.#requireMembers(load);
       await this.caughtUp({ within });
-      try {
-        return await load.check(writeGapMs);
-      } finally {
+      await this.#requireMembers(load);
+      const passed = await load.check(writeGapMs).finally(() => {
         this.#load = null;
-      }
+      });
+      await this.#judge({ type: 'load-passed', tookMs: monotonicMs() - load.startMs, gaps: load.gaps });
+      const error = this.#warnings.takeError();
+      if (error !== null) throw error;
+      return passed;
     } finally {
       this.#isChecking = false;
     }
   }
 
   async reset(options: ResetOptions = {}): Promise<void> {
-    warnOfUnknown('reset()', options, { rootPassword: true, within: true });
+    this.#warnings.ofUnknown('reset()', options, { rootPassword: true, within: true });
     const { rootPassword = null, within = recoveryMs } = options;
     if (rootPassword !== null && typeof rootPassword !== 'string')
       throw new TypeError('rootPassword: expected a string');
     const withinMs = milliseconds(within, 'within');
     if (this.members.length === 0) throw noEtcd();
     await this.#resets.run(async () => {
+      if (this.#isChecking) throw stillChecking();
+      await this.#judge({ type: 'ended' });
       const startMs = monotonicMs();
       // A test that has timed out keeps running, and may inject more faults during the reset.
       for (let isDone = false; !isDone; ) {
@@ -378,14 +428,19 @@ export class RunningCluster implements Cluster {
         this.#members = await this.#supervisor.reset({ rootPassword, withinMs, spentMs: monotonicMs() - startMs });
         isDone = isIdle && !changed.aborted;
       }
+      const error = this.#warnings.endTest();
+      if (error !== null) throw error;
     });
   }
 
   async close(): Promise<void> {
     const load = await this.#load?.catch(() => null);
+    await this.#judge({ type: 'ended' });
     await load?.close();
     this.#load = null;
     await this.#supervisor.close();
+    const error = this.#warnings.endTest();
+    if (error !== null) throw error;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -398,8 +453,53 @@ export class RunningCluster implements Cluster {
     return status.processes.map(({ name }) => name);
   }
 
-  /** Carries out any command of `clusterctl fault`, and keeps the members' addresses and the load in step with it. */
-  #carryOut(command: FaultCommand): Promise<FaultReply> {
+  async #judge(event: TestEvent): Promise<void> {
+    this.#warnings.add(await this.#supervisor.judge(event));
+  }
+
+  #warnOfEnd({ command, healsMs }: FaultFacts): void {
+    const advice =
+      healsMs === null
+        ? 'it does not last, so start the requests of the test before it'
+        : 'drop `for`, and heal the fault afterwards';
+    this.#warnings.add([qualifier('fault-already-over', `\`${command}\` was over before the test went on: ${advice}`)]);
+  }
+
+  /** Rejects if a member of the load has exited. The load would only report a missing response, and much later. */
+  async #requireMembers(load: CheckedLoad): Promise<void> {
+    const { observation } = await this.#supervisor.ask({ command: 'observation' });
+    if (observation === undefined) return;
+    const loaded = this.#members.filter(({ endpoint }) => this.#endpointsOfLoad().includes(endpoint));
+    const removed = removedMembers(observation);
+    const dead = observation.processes.find(
+      ({ name, state, exit }) =>
+        state === 'stopped' &&
+        exit !== null &&
+        !removed.includes(name) &&
+        loaded.some((member) => member.name === name),
+    );
+    if (dead === undefined) return;
+    await load.discard();
+    this.#load = null;
+    throw new ClusterError(
+      'inconclusive',
+      `the load cannot be checked, because ${dead.name} has exited, and is still down after the heal: log('${dead.name}') says why`,
+    );
+  }
+
+  /** Carries out any command of `clusterctl fault`. */
+  async #carryOut(command: FaultCommand): Promise<FaultReply> {
+    const reply = await this.#executeInStep(command);
+    // The call waits for an effect, which may take longer than the fault lasts.
+    const timed = command.forMs === undefined ? undefined : reply.faults.find(({ healsMs }) => healsMs !== null);
+    if (timed === undefined || timed.share === 'all' || timed.share === 'majority') return reply;
+    const { faults } = await this.#execute({ type: 'list' });
+    if (!faults.some(({ id }) => id === timed.id)) this.#warnOfEnd(timed);
+    return reply;
+  }
+
+  /** Executes a command, and keeps the members' addresses and the load in step with it. */
+  #executeInStep(command: FaultCommand): Promise<FaultReply> {
     if (command.type === 'replace' && command.hasNewAddress)
       return this.#changes.track(() => this.#execute(command).finally(() => this.#followMove()));
     return command.type === 'restore' ? this.#changes.track(() => this.#restore(command)) : this.#execute(command);
@@ -488,9 +588,11 @@ export class RunningCluster implements Cluster {
     const { fault = { text: '', faults: [] }, status } = await (command.type === 'list'
       ? ask()
       : this.#changes.track(ask));
-    warnOfMisses(fault, status.services ?? []);
-    if (command.type === 'heal') for (const text of ineffectiveWarnings(fault.faults)) warn(text);
-    if (fault.note !== undefined) this.onNote(fault.note);
+    this.#warnings.ofReply(fault, status.services ?? []);
+    if (command.type === 'heal') {
+      this.#warnings.add(qualifiersOf('no-effect', ineffectiveWarnings(fault.faults)), { isReleased: true });
+      await this.#judge({ type: 'healed' });
+    }
     return fault;
   }
 

@@ -1,7 +1,7 @@
 /** The entry point of the package: starts clusters inside tests and other programs. */
 import type { Cluster, ClusterOptions, SecuredCluster } from './api.ts';
 import { openCluster } from './open-cluster.ts';
-import { warn } from './warnings.ts';
+import { emitWarning } from './warnings.ts';
 
 export type * from './api.ts';
 export { ClusterError } from './api.ts';
@@ -13,7 +13,5 @@ export { ClusterError } from './api.ts';
 export function startCluster(options: ClusterOptions & { readonly tls: true }): Promise<SecuredCluster>;
 export function startCluster(options?: ClusterOptions): Promise<Cluster>;
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
-  const cluster = await openCluster(options);
-  cluster.onNote = warn;
-  return cluster;
+  return openCluster(options, emitWarning);
 }

@@ -1,4 +1,7 @@
 /** The supervisor of one cluster, which runs in a process of its own. */
+
+import type { Qualifier } from '../base/qualifier.ts';
+import type { TestEvent } from '../chaos/runner/test-judge.ts';
 import type { ResetRequest } from '../run/reset.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { AnyRequest, ControlReply } from '../supervisor/control/protocol.ts';
@@ -58,6 +61,11 @@ export class SupervisorProcess {
     if (reply?.type !== 'reset') throw this.#closing === null ? this.#ended() : closed();
     if (reply.problem !== null) throw new ClusterError(reply.problem.code, reply.problem.message);
     return reply.members;
+  }
+
+  /** Resolves to the qualifiers that follow from an event of a test. A cluster that has ended has none. */
+  async judge(event: TestEvent): Promise<readonly Qualifier[]> {
+    return this.#closing === null ? this.#host.judge(event) : [];
   }
 
   /** Ends the run, and resolves when nothing of it is left. */

@@ -1,36 +1,137 @@
-/** Emits Node warnings, which appear on standard error and at `process.on('warning')`. */
+/** The qualifiers of one cluster's tests: shows each, and turns them into an error if `failOnWarnings` says so. */
+import {
+  atPlace,
+  parseAcceptedCode,
+  preventsPass,
+  type Qualifier,
+  type QualifierCode,
+  qualifier,
+  qualifierLine,
+  qualifiersOf,
+  underPolicy,
+  type WarningPolicy,
+} from '../base/qualifier.ts';
 import { suggest } from '../base/suggest.ts';
+import { recoveryNote } from '../faults/planning/recovery-note.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
+import { ClusterError } from './api.ts';
 
-/** The warnings so far. A test suite may start many clusters with the same mistake, and needs only one warning. */
-const given = new Set<string>();
-
-export function warn(message: string): void {
-  if (given.has(message)) return;
-  given.add(message);
-  process.emitWarning(message, 'ClusterctlWarning');
-}
-
-/** Warns if a fault may test less than the program assumes, because a program does not see the text of a fault. */
-export function warnOfMisses(
-  { faults, doubt, hint, gaps = [] }: FaultReply,
-  services: readonly { readonly name: string }[],
-): void {
-  if (doubt !== undefined) warn(doubt);
-  if (!services.some(({ name }) => faults.some(({ targets }) => targets.includes(name)))) return;
-  for (const gap of gaps) warn(gap);
-  if (hint !== undefined) warn(hint);
-}
+/** `isReleased`: the field `warnings` of a session has such an item. It gets no others, because Python may raise them. */
+export type ShowQualifier = (item: Qualifier, isReleased: boolean) => void;
 
 /** Has every key of `T`, or of any of its variants, so that the compiler rejects a list that lacks a new option. */
 type KnownOptions<T> = Record<T extends unknown ? keyof T : never, true>;
 
-/** Warns about each option that is not one of `known`. `caller` is the function that was given them. */
-export function warnOfUnknown<T extends object>(caller: string, options: T, known: NoInfer<KnownOptions<T>>): void {
-  const names = Object.keys(known);
-  for (const name of Object.keys(options).filter((option) => !names.includes(option))) {
-    const near = suggest(name, names);
-    const hint = near === null ? `the options are ${names.join(', ')}` : `did you mean ${near}?`;
-    warn(`${caller} ignores the unknown option ${name}: ${hint}`);
+/** The exit code of a program that has ended before a warning could fail its test, as for an inconclusive scenario. */
+const inconclusiveExitCode = 3;
+
+/** The messages so far. A test suite may start many clusters with the same mistake, and needs to see it only once. */
+const emitted = new Set<string>();
+
+/** Emits a Node warning, which appears on standard error and at `process.on('warning')`. */
+export function emitWarning({ code, text, place }: Qualifier): void {
+  const message = atPlace(place, text);
+  if (!emitted.has(message)) process.emitWarning(message, 'ClusterctlWarning', code);
+  emitted.add(message);
+}
+
+/** A test lasts from the start of the cluster, or from a reset, until the next reset or the close. */
+export class Warnings {
+  readonly #policy: WarningPolicy;
+  readonly #show: ShowQualifier;
+  /** The codes that only the current test accepts. */
+  #accepted: readonly QualifierCode[] = [];
+  /** The lines of the current test's items, so that each counts once. */
+  readonly #known = new Set<string>();
+  /** The items that no call has judged yet. */
+  #pending: readonly Qualifier[] = [];
+
+  constructor(policy: WarningPolicy, show: ShowQualifier) {
+    this.#policy = policy;
+    this.#show = show;
   }
+
+  add(items: readonly Qualifier[], { isReleased = false } = {}): void {
+    for (const item of underPolicy(items, this.#currentPolicy)) {
+      const line = qualifierLine(item);
+      if (this.#known.has(line)) continue;
+      this.#known.add(line);
+      this.#show(item, isReleased);
+      if (!preventsPass(item, this.#policy)) continue;
+      if (this.#pending.length === 0) process.once('exit', this.#onExit);
+      this.#pending = [...this.#pending, item];
+    }
+  }
+
+  /** Warns about each option that is not one of `known`. `caller` is the function that was given them. */
+  ofUnknown<T extends object>(caller: string, options: T, known: NoInfer<KnownOptions<T>>): void {
+    const names = Object.keys(known);
+    const texts = Object.keys(options)
+      .filter((option) => !names.includes(option))
+      .map((name) => {
+        const near = suggest(name, names);
+        const hint = near === null ? `the options are ${names.join(', ')}` : `did you mean ${near}?`;
+        return `${caller} ignores the unknown option ${name}: ${hint}`;
+      });
+    this.add(qualifiersOf('unknown-option', texts), { isReleased: true });
+  }
+
+  /** Warns if a fault may test less than the program assumes, because a program does not see the text of a fault. */
+  ofReply({ faults, doubt, hint, gaps = [], note }: FaultReply, services: readonly { readonly name: string }[]): void {
+    const hitsService = services.some(({ name }) => faults.some(({ targets }) => targets.includes(name)));
+    const misses = [
+      ...(doubt === undefined ? [] : [qualifier('no-effect', doubt)]),
+      ...(hitsService ? qualifiersOf('partial-fault', gaps) : []),
+      ...(hitsService && hint !== undefined ? [qualifier('no-effect-yet', hint)] : []),
+    ];
+    this.add(misses, { isReleased: true });
+    this.add(
+      (note?.split('\n') ?? []).map((line) => qualifier(line === recoveryNote ? 'recovery' : 'partial-fault', line)),
+    );
+  }
+
+  /** Accepts these codes for all of the current test, also for its earlier warnings. */
+  accept(codes: readonly QualifierCode[]): void {
+    this.#accepted = [...this.#accepted, ...codes];
+  }
+
+  /** Returns the error of the items since the last call that prevent a pass, or null. */
+  takeError(): ClusterError | null {
+    const preventing = this.#pending.filter((item) => preventsPass(item, this.#currentPolicy));
+    this.#pending = [];
+    process.off('exit', this.#onExit);
+    if (preventing.length === 0) return null;
+    const advice = 'failOnWarnings is set: remove the cause, or pass the code in brackets to acceptWarnings';
+    return new ClusterError('inconclusive', [...preventing.map(qualifierLine), advice].join('\n'));
+  }
+
+  /** Like `takeError`. The next test starts without the warnings and the accepted codes of this one. */
+  endTest(): ClusterError | null {
+    const error = this.takeError();
+    this.#accepted = [];
+    this.#known.clear();
+    return error;
+  }
+
+  get #currentPolicy(): WarningPolicy {
+    return { ...this.#policy, acceptWarnings: [...this.#policy.acceptWarnings, ...this.#accepted] };
+  }
+
+  /** A program need not close its cluster, but must not pass for that reason. */
+  readonly #onExit = (code: number): void => {
+    const error = this.takeError();
+    if (error === null) return;
+    process.stderr.write(`clusterctl: ${error.message}\n`);
+    if (code === 0) process.exitCode = inconclusiveExitCode;
+  };
+}
+
+/** Throws a TypeError unless `words` is a list of codes that can be accepted. */
+export function acceptedCodes(words: unknown): readonly QualifierCode[] {
+  if (!Array.isArray(words)) throw new TypeError("acceptWarnings: expected a list of codes, such as ['crash']");
+  return words.map((word: unknown) => {
+    const code = parseAcceptedCode(String(word));
+    if (!code.ok) throw new TypeError(`acceptWarnings: ${code.error}`);
+    return code.value;
+  });
 }

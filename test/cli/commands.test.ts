@@ -27,7 +27,7 @@ const effective: Readonly<Record<string, string>> = {
   start: `${run} ${remote} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach with-deps`,
   'start --detach': `${run} ${remote} ${json} rpc-port exit-on-stop exit-code deadline detach with-deps`,
   stop: `${target} ${json}`,
-  'test % true': `${run} deadline keep fsync`,
+  'test % true': `${run} deadline keep fsync fail-on-warnings accept-warnings`,
   'restart web': `${target} ${json} rolling tty deadline`,
   'restart --rolling': `${target} ${json} rolling tty deadline`,
   'scale web=2': `${target} ${json}`,
@@ -72,7 +72,17 @@ const effective: Readonly<Record<string, string>> = {
 
 /** Returns a word that sets the flag to a value that it accepts. */
 function example(name: string, { value, parse, default: initial }: Flag<unknown>): string {
-  const texts = [...(value.type === 'words' ? value.words : []), 'true', '3', '3s', '1M', 'web=2', '2/5', 'lost', 'crash'];
+  const texts = [
+    ...(value.type === 'words' ? value.words : []),
+    'true',
+    '3',
+    '3s',
+    '1M',
+    'web=2',
+    '2/5',
+    'lost',
+    'crash',
+  ];
   return `--${name}=${texts.find((text) => parse(text, initial).ok)}`;
 }
 

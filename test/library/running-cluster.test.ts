@@ -1,8 +1,15 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { lenientPolicy } from '../../src/base/qualifier.ts';
 import { ClusterError } from '../../src/library/api.ts';
 import { RunningCluster } from '../../src/library/running-cluster.ts';
 import type { SupervisorProcess } from '../../src/library/supervisor-process.ts';
+import { emitWarning, Warnings } from '../../src/library/warnings.ts';
 import type { FaultFacts, RunEvent } from '../../src/supervisor/observe/model.ts';
+
+function clusterOn(supervisor: object): RunningCluster {
+  const judged = { ...supervisor, judge: async () => [] } as unknown as SupervisorProcess;
+  return new RunningCluster(judged, new Warnings(lenientPolicy, emitWarning));
+}
 
 /** Returns a cluster with these active faults. `look` observes all members and returns the events of the run. */
 function clusterWith(faults: readonly Pick<FaultFacts, 'id' | 'effectiveMs'>[], look: () => readonly RunEvent[]) {
@@ -13,7 +20,7 @@ function clusterWith(faults: readonly Pick<FaultFacts, 'id' | 'effectiveMs'>[], 
         ? { observation: { events: look(), faults } }
         : { status: {}, fault: { text: '', faults } },
   };
-  return new RunningCluster(supervisor as unknown as SupervisorProcess);
+  return clusterOn(supervisor);
 }
 
 const heal = async () => {};
@@ -36,7 +43,7 @@ describe('the leadership', () => {
       return { observation: { processes: [etcd], events: [], faults: [] } };
     };
     const supervisor = { ready: { members: [{ name: 'etcd1' }], tls: null }, ask };
-    const cluster = new RunningCluster(supervisor as unknown as SupervisorProcess);
+    const cluster = clusterOn(supervisor);
     await expect(cluster.moveLeader('etcd1')).rejects.toBe(refusal);
     expect(nowMs).toBeLessThan(2_000);
   });
@@ -51,7 +58,7 @@ describe('a member that is restarted with another etcd', () => {
       return { status: { processes: [{ name: 'etcd1', ...now }] } };
     };
     const supervisor = { ready: { members: [], tls: null }, ask };
-    const cluster = new RunningCluster(supervisor as unknown as SupervisorProcess);
+    const cluster = clusterOn(supervisor);
     return cluster.restart('etcd1', { etcd: 'bundled' }).then(() => left.length);
   };
   const before = { state: 'running', ready: true };

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import sys
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -60,6 +61,7 @@ class Cluster:
     """A new cluster, by default of three members. It ends with `close()`, its `with` block, or this process.
 
     A time is a number of seconds, or a string such as "500ms". Whatever fails raises ClusterError.
+    With `fail_on_warnings`, so does the next `reset()` or `close()` after a warning.
     """
 
     endpoints: list[str]
@@ -85,6 +87,8 @@ class Cluster:
         env: Mapping[str, str] | None = None,
         state_dir: str | PathLike[str] | None = None,
         ready_within: float | str | None = None,
+        fail_on_warnings: bool = False,
+        accept_warnings: Sequence[str] | None = None,
     ) -> None:
         """Returns when the cluster has a leader."""
         options = {name: value for name, value in locals().items() if name != "self"}
@@ -92,7 +96,7 @@ class Cluster:
         try:
             self.call("start", **options)
         except BaseException:
-            self.close()
+            self._session.close()
             raise
 
     def fault(self, words: str) -> Fault:
@@ -132,6 +136,10 @@ class Cluster:
         """Heals all faults, and deletes all keys, leases, users and roles. Clients stay connected."""
         self.call("reset", root_password=root_password, within=within)
 
+    def accept_warnings(self, *codes: str) -> None:
+        """Keeps the warnings with these codes from failing the test, until the next `reset()`."""
+        self.call("accept-warnings", codes=codes)
+
     def log(self, name: str) -> str:
         """Returns what a process has written since the cluster was started."""
         return str(self.call("log", name=name))
@@ -139,6 +147,7 @@ class Cluster:
     def call(self, command: str, **fields: object) -> Any:
         """Sends any request, and returns its result. The names of fields may be in snake_case."""
         reply = self._session.ask(dict((_field(name, value) for name, value in fields.items()), command=command))
+        _print_qualifiers(reply)
         for warning in reply["warnings"]:
             warnings.warn(f"clusterctl: {warning}", stacklevel=3)
         if not reply["ok"]:
@@ -152,13 +161,30 @@ class Cluster:
 
     def close(self) -> None:
         """Returns when nothing of the cluster is left. It may be called again."""
-        self._session.close()
+        reply = self._session.close()
+        if reply is None:
+            return
+        _print_qualifiers(reply)
+        if not reply["ok"]:
+            raise ClusterError(f"close: {reply['error']}", reply["code"])
 
     def __enter__(self) -> Cluster:
         return self
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def __exit__(self, error_type: object, *_: object) -> None:
+        try:
+            self.close()
+        except ClusterError:
+            if error_type is None:  # otherwise the block's own error says more, and the warnings are printed
+                raise
+
+
+def _print_qualifiers(reply: Any) -> None:
+    """Prints what the field `warnings` lacks. As Python warnings, these would fail suites that run with -W error."""
+    for item in reply.get("qualifiers", []):
+        text = f"{item['place']}: {item['text']}" if item["place"] else item["text"]
+        if text not in reply["warnings"]:
+            print(f"clusterctl: {item['level']}: {text} [{item['code']}]", file=sys.stderr)
 
 
 def _field(name: str, value: object) -> tuple[str, object]:

@@ -49,12 +49,15 @@ class Session:
                 self._end()
                 raise
 
-    def close(self) -> None:
+    def close(self) -> Any:
+        """Returns the reply to `close`, or None if the session had ended already."""
+        reply = None
         # Closing the input would not be enough, because a forked process may have a copy of it.
         with suppress(ClusterError):
-            self.ask({"command": "close"})
+            reply = self.ask({"command": "close"})
         with self._lock:
             self._end()
+        return reply
 
     def _end(self) -> None:
         with suppress(BrokenPipeError), self._process:

@@ -48,6 +48,33 @@ def test_failure_shows_last_lines(pytester: pytest.Pytester) -> None:
     pytester.runpytest_subprocess().stdout.fnmatch_lines(["*Last lines of etcd_cluster*", "etcd1 | *", "etcd3 | *"])
 
 
+def test_warning_fails_only_with_the_setting_and_hides_no_error(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile("""
+        import pytest
+        from clusterctl import Cluster
+
+        def miss(cluster):
+            with cluster.during("restart etcd1"):
+                pass
+
+        @pytest.mark.etcd_cluster(members=1)
+        def test_lenient(etcd_cluster):
+            miss(etcd_cluster)
+
+        @pytest.mark.etcd_cluster(members=1, fail_on_warnings=True)
+        def test_strict(etcd_cluster):
+            miss(etcd_cluster)
+
+        def test_own_error():
+            with pytest.raises(KeyError), Cluster(members=1, fail_on_warnings=True) as cluster:
+                miss(cluster)
+                raise KeyError
+    """)
+    result = pytester.runpytest_subprocess("-W", "error")
+    result.assert_outcomes(passed=3, errors=1)
+    result.stdout.fnmatch_lines(["*::test_lenient and 2 more", "  clusterctl: warning: *fault-already-over*"])
+
+
 @pytest.mark.parametrize(("program", "message"), [("/missing", "install the wheel"), ("false", "gave no answer")])
 def test_missing_or_other_program(monkeypatch: pytest.MonkeyPatch, program: str, message: str) -> None:
     monkeypatch.setenv("CLUSTERCTL_PROGRAM", program)

@@ -90,6 +90,8 @@ export interface CheckLimits {
   readonly writeGapMs: number | null;
   /** Returns how much of a gap does not count. The times are those of the history. */
   readonly excusedMs?: ((fromMs: number, toMs: number) => number) | undefined;
+  /** Gets each gap of a history that has met `writeGapMs`, if it has a noticeable length. */
+  readonly onGap?: ((fromMs: number, toMs: number) => void) | undefined;
 }
 
 /** The verdicts by the names of their checks. Null means that there is nothing to check. */

@@ -11,18 +11,23 @@ export interface Writes<Write> {
   witnessOf(write: Write): readonly WitnessEntry[];
 }
 
+/** Shorter gaps are the ordinary time between two writes. */
+const noticeableMs = 200;
+
 /** Fails if a gap is longer than its limit. */
 export function checkWriteGap<Write extends { readonly returnMs: number }>(
   { fromMs, toMs, acknowledged, witnessOf }: Writes<Write>,
-  { writeGapMs: maxMs, excusedMs }: CheckLimits,
+  { writeGapMs: maxMs, excusedMs, onGap }: CheckLimits,
 ): Verdict {
   let longestMs = -Infinity;
   let hasExcuse = false;
   let ends: Write[] = [];
   let previous: Write | null = null;
+  const gaps: (readonly [fromMs: number, toMs: number])[] = [];
   const measureUntil = (next: Write | null) => {
     const [startMs, endMs] = [previous?.returnMs ?? fromMs, next?.returnMs ?? toMs];
     const wholeMs = endMs - startMs;
+    if (maxMs !== null && wholeMs >= noticeableMs) gaps.push([startMs, endMs]);
     const gapMs = maxMs !== null && wholeMs > longestMs ? wholeMs - (excusedMs?.(startMs, endMs) ?? 0) : wholeMs;
     hasExcuse ||= gapMs < wholeMs;
     if (gapMs > longestMs) {
@@ -41,5 +46,6 @@ export function checkWriteGap<Write extends { readonly returnMs: number }>(
       text,
       witness: ends.flatMap(witnessOf).sort((a, b) => a.callMs - b.callMs),
     };
+  for (const gap of gaps) onGap?.(...gap);
   return ends.length > 0 ? { type: 'passed', text } : { type: 'undecided', text: 'no write was acknowledged' };
 }

@@ -172,8 +172,10 @@ class ScenarioRun {
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
       scenario: request.scenario,
       failsFast: request.failsFast ?? false,
-      qualify: (code, text, line) =>
-        request.report(qualifier(code, text, line === undefined ? null : `${request.file}:${line}`)),
+      qualify(code, text, line) {
+        const place = line === undefined ? null : line === 0 ? request.file : `${request.file}:${line}`;
+        request.report(qualifier(code, text, place));
+      },
     });
     this.#load = new ScenarioLoad(request, this.#context);
     this.#untilStarted = callWaiter(request.scenario, this.#context);
@@ -305,6 +307,7 @@ class ScenarioRun {
     }
     if (this.#context.faults.periods.length === 0)
       for (const text of unusedFolderWarnings(this.#run, this.#stateDir)) this.#context.qualify('unused-folder', text);
+    for (const text of this.#run.remote?.faults.returns ?? []) this.#context.qualify('member-returned', text, 0);
     const { note } = this.#run.faults;
     if (note !== null) this.#context.qualify('recovery', note);
   }

@@ -244,7 +244,7 @@ export class ProcessLab implements Lab {
  * Returns what a qualifier of the trial in `file` means for the search. One with a place in that file is left out: lint
  * has reported on the user's own file, and the steps are generated. The user cannot change their timing either.
  */
-function trialQualifier(item: Qualifier, file: string): Qualifier | null {
+export function trialQualifier(item: Qualifier, file: string): Qualifier | null {
   if (item.place === file || item.place?.startsWith(`${file}:`)) return null;
   const { code, text, place } = item;
   return { level: rowOf(code).isOfSteps ? 'hint' : item.level, code, text, place };

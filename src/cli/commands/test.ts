@@ -14,7 +14,6 @@ import type { Signal } from '../../supervisor/process/machine.ts';
 import { tagVariable } from '../../supervisor/process/scan.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
-import { watchCrashes } from '../crash-warnings.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
 import { switchFlag, type Values, valuesOf } from '../flags.ts';
 import type { ForegroundCommand } from '../foreground.ts';
@@ -25,6 +24,8 @@ import { becomeReady, type RunTask } from '../run-task.ts';
 import { deadlineFlags, runFlags, screenFlags } from '../shared-flags.ts';
 import { removeOnSignal } from '../signals.ts';
 import { hasTerminal } from '../terminal-use.ts';
+import { TestWarnings } from '../test-warnings.ts';
+import { policyOf, warningFlags } from '../warning-flags.ts';
 
 const details = `Runs CMD when all processes are ready, and exits with the code of CMD, or with
 124 if they are not ready within --timeout (default 5m). Each run has its own
@@ -35,6 +36,7 @@ const { 'rpc-port': _, 'exit-on-stop': __, ...ofRun } = runFlags;
 const ownFlags = {
   ...ofRun,
   ...deadlineFlags,
+  ...warningFlags,
   keep: switchFlag('Keep data and logs'),
   fsync: { ...switchFlag('Members skip fsync: faster, but not durable', true), spelling: 'fsync=false' },
 };
@@ -67,11 +69,17 @@ async function test(words: readonly string[], flags: OwnValues): Promise<number>
   const task = new CommandTask((env) => runInForeground(file, rest, env), run, flags, onBegun);
   try {
     const screenFor = async () => ok(noScreen());
-    const code = await runHere({ options: run.options, flags: valuesOf(screenFlags, new Map()), task, screenFor });
+    const code = await runHere({
+      options: run.options,
+      flags: valuesOf(screenFlags, new Map()),
+      task,
+      report: task.warnings.report,
+      screenFor,
+    });
     if (flags.keep) complain(`data and logs are kept: clusterctl logs --state-dir ${shellWord(run.stateDir)}`);
     else if (task.hasFailed && run.folders.length > 0)
       complain('run again with --keep to keep the data and logs of a failure');
-    return code;
+    return task.warnings.exitCodeOf(code);
   } finally {
     if (!flags.keep) run.removeFolders();
   }
@@ -80,6 +88,7 @@ async function test(words: readonly string[], flags: OwnValues): Promise<number>
 type StartCommand = (env: EnvironmentVariables) => ForegroundCommand;
 
 class CommandTask implements RunTask {
+  readonly warnings: TestWarnings;
   readonly #start: StartCommand;
   readonly #run: IsolatedRun;
   readonly #flags: OwnValues;
@@ -97,6 +106,7 @@ class CommandTask implements RunTask {
     this.#run = run;
     this.#flags = flags;
     this.#onBegun = onBegun;
+    this.warnings = new TestWarnings(policyOf(flags));
   }
 
   /** True if the command has run and reported a failure. */
@@ -111,11 +121,11 @@ class CommandTask implements RunTask {
   async begin(run: Run): Promise<number> {
     this.#onBegun();
     if (!this.#flags.keep) run.supervisor.ownFolders(this.#run.folders);
-    const warnOfCrashes = watchCrashes(run);
+    const judgeTest = this.warnings.watch(run);
     const ready = await becomeReady(run, this.#flags.deadline ?? readyTimeoutMs);
     const code = ready.ok ? await this.#runCommand(run) : ready.error;
     // A failed start and a stopped run have already printed their cause.
-    if (ready.ok && !this.#isAbandoned) await warnOfCrashes();
+    if (ready.ok && !this.#isAbandoned) await judgeTest();
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.
     return this.#interruptedBy === null ? code : signalCode(this.#interruptedBy);
   }

@@ -36,6 +36,7 @@ interface Commands {
   readonly load: LoadOptions;
   readonly check: CheckOptions;
   readonly reset: ResetOptions;
+  readonly 'accept-warnings': { readonly codes: readonly string[] };
   readonly log: Named;
   readonly 'last-lines': object;
   readonly close: object;
@@ -74,6 +75,8 @@ const commands: { readonly [C in keyof Commands]: Required<Fields<Commands[C]>> 
     env: optional(recordOf(anyText)),
     stateDir: text,
     readyWithin: time,
+    failOnWarnings: onOff,
+    acceptWarnings: optional(listOf(anyText)),
   },
   fault: { fault: anyText },
   heal: { id: text },
@@ -99,6 +102,7 @@ const commands: { readonly [C in keyof Commands]: Required<Fields<Commands[C]>> 
   },
   check: { writeGap: time, within: time },
   reset: { rootPassword: text, within: time },
+  'accept-warnings': { codes: listOf(anyText) },
   log: { name: anyText },
   'last-lines': {},
   close: {},

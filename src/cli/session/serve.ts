@@ -1,6 +1,8 @@
 /** Connects a session to standard input and output. However this process ends, the library's host then ends the cluster. */
+
 import { createInterface } from 'node:readline';
-import { setImmediate } from 'node:timers/promises';
+import { atPlace, type Qualifier } from '../../base/qualifier.ts';
+import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { Session } from './session.ts';
 
@@ -10,8 +12,11 @@ const parentPollMs = 100;
 /** Answers the requests in order. Resolves to the exit code when nothing of the cluster is left. */
 export async function serveSession(): Promise<number> {
   const warnings: string[] = [];
-  process.on('warning', ({ name, message }) => name === 'ClusterctlWarning' && warnings.push(message));
-  const session = new Session((warning) => warnings.push(warning));
+  const qualifiers: Qualifier[] = [];
+  const session = new Session((item, isReleased) => {
+    qualifiers.push(item);
+    if (isReleased) warnings.push(atPlace(item.place, item.text));
+  });
   // Requests that a script has piped in still get their answers. A test that was killed while it waited needs none.
   const parent = process.ppid;
   process.stdin.once('end', () => exitAfter(parent));
@@ -21,13 +26,20 @@ export async function serveSession(): Promise<number> {
       if (line.trim() === '') continue;
       const reply = await session.answer(line);
       hasFailed ||= !reply.ok;
-      await setImmediate(); // Node emits warnings a tick late
-      process.stdout.write(`${JSON.stringify({ ...reply, warnings: warnings.splice(0) })}\n`);
+      const items = {
+        warnings: warnings.splice(0),
+        ...(qualifiers.length > 0 && { qualifiers: qualifiers.splice(0) }),
+      };
+      process.stdout.write(`${JSON.stringify({ ...reply, ...items })}\n`);
       if (session.isClosed) break;
     }
   } finally {
     process.stdin.destroy();
-    await session.close();
+    // Without the request `close`, no reply can have the last warnings.
+    const closed = await session.answer('{"command":"close"}');
+    for (const item of qualifiers) complain(item);
+    if (!closed.ok) complain(closed.error);
+    hasFailed ||= !closed.ok;
   }
   return hasFailed ? exitCode.failed : exitCode.ok;
 }

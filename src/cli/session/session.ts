@@ -1,6 +1,8 @@
+import { qualifier } from '../../base/qualifier.ts';
 import { ClusterError, type ClusterErrorCode, type Fault } from '../../library/api.ts';
 import { openCluster } from '../../library/open-cluster.ts';
-import type { RunningCluster } from '../../library/running-cluster.ts';
+import type { BlockStart, RunningCluster } from '../../library/running-cluster.ts';
+import type { ShowQualifier } from '../../library/warnings.ts';
 import { parseSessionRequest, type SessionRequest } from './requests.ts';
 
 type Reply =
@@ -11,13 +13,14 @@ type Reply =
 const lastLinesMax = 20;
 
 export class Session {
-  readonly #warn: (warning: string) => void;
-  readonly #faults = new Map<string, Fault>();
+  readonly #show: ShowQualifier;
+  /** A client that heals a fault by its id has run the block of `during` since the injection. */
+  readonly #faults = new Map<string, { readonly fault: Fault; readonly start: BlockStart }>();
   #started: RunningCluster | null = null;
   #isClosed = false;
 
-  constructor(warn: (warning: string) => void) {
-    this.#warn = warn;
+  constructor(show: ShowQualifier) {
+    this.#show = show;
   }
 
   get isClosed(): boolean {
@@ -39,8 +42,8 @@ export class Session {
     }
   }
 
-  /** Resolves when nothing of the cluster is left. */
-  async close(): Promise<void> {
+  /** Settles when nothing of the cluster is left. Rejects if a warning fails the test. */
+  async #close(): Promise<void> {
     this.#isClosed = true;
     await this.#started?.close();
   }
@@ -54,7 +57,7 @@ export class Session {
     switch (command) {
       case 'start':
         if (this.#started !== null) throw new TypeError('this session has a cluster already: start another session');
-        this.#started = await openCluster(fields);
+        this.#started = await openCluster(fields, this.#show);
         return null;
       case 'fault':
         return this.#fault(fields.fault);
@@ -79,19 +82,22 @@ export class Session {
         return this.#cluster.check(fields);
       case 'reset':
         return this.#cluster.reset(fields);
+      case 'accept-warnings':
+        return this.#cluster.acceptWarnings(...fields.codes);
       case 'log':
         return this.#cluster.log(fields.name);
       case 'last-lines':
         return lastLines(this.#cluster);
       case 'close':
-        return this.close();
+        return this.#close();
     }
   }
 
   async #fault(line: string): Promise<object> {
-    const { fault, ...reply } = await this.#cluster.executeLine(line, (text) => this.#warn(text));
-    if (reply.hint !== undefined) this.#warn(`${line} has shown no effect yet: ${reply.hint}`);
-    if (fault !== null) this.#faults.set(fault.id, fault);
+    const { fault, ...reply } = await this.#cluster.executeLine(line);
+    if (reply.hint !== undefined)
+      this.#cluster.qualify(qualifier('no-effect-yet', `${line} has shown no effect yet: ${reply.hint}`));
+    if (fault !== null) this.#faults.set(fault.id, { fault, start: await this.#cluster.beginDuring(fault) });
     return {
       id: fault?.id ?? '',
       targets: fault?.targets ?? [],
@@ -101,9 +107,9 @@ export class Session {
 
   /** Heals the fault, and rejects if it has had no effect. */
   #healEffective(id: string): Promise<void> {
-    const fault = this.#faults.get(id);
-    if (fault === undefined) throw new TypeError(`this session has injected no fault with the id "${id}"`);
-    return this.#cluster.during(fault, () => {});
+    const injected = this.#faults.get(id);
+    if (injected === undefined) throw new TypeError(`this session has injected no fault with the id "${id}"`);
+    return this.#cluster.finishDuring(injected.fault, injected.start, () => {});
   }
 }
 

@@ -98,6 +98,7 @@ export class ActiveFaults {
     const forMs = kind.defers ? undefined : command.forMs;
     const injectedMs = this.#options.now();
     const shown = kind.withoutSecrets?.(command) ?? command;
+    const [group] = targetsOf(request).flatMap((target) => groupIn(target) ?? []);
     const facts: FaultFacts = {
       id: `f${++this.#lastId}`,
       type,
@@ -106,6 +107,7 @@ export class ActiveFaults {
       delayMs: links[0]?.delayMs || null,
       text,
       targets,
+      ...(group && { share: group.share }),
       links: links.map(({ mode, jitterMs, isRelayed, refuses, bytesPerSecond, cutAfterBytes, ...link }) => link),
       ...(kind.isSuspending && { isSuspending: true }),
       ...(flapMs !== undefined && { isFlapping: true }),
@@ -122,7 +124,7 @@ export class ActiveFaults {
     const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.setLinks());
     const lifetime = new AbortController();
     const active = { facts, request, plan, kind, starts: process?.starts ?? 0, wasRunning, lifetime, timer, flapping };
-    if (targetsOf(request).some((target) => groupIn(target) !== null)) {
+    if (group !== undefined) {
       // All processes may be down, but a heal is expected.
       const release = this.#options.processes.hold();
       lifetime.signal.addEventListener('abort', () => void this.queue.done.then(release));

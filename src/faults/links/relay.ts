@@ -66,6 +66,12 @@ export class Relay {
     return observed?.ok ? observed.value.filter(({ isRelayed }) => isRelayed) : [];
   }
 
+  /** Resolves to whether one of these calls has had a connection or an attempt since this Unix time. True if unknown. */
+  async hasContactSince(calls: readonly Call[], sinceMs: number): Promise<boolean> {
+    const answer = await this.#proxy.ask('hasContactSince', calls, sinceMs);
+    return !answer.ok || answer.value;
+  }
+
   /** Replaces the declared services. Open connections stay as they are. */
   async setServices(services: readonly Service[]): Promise<void> {
     this.#services = services;

@@ -27,6 +27,7 @@ export interface ProxyCommands {
   followEtcdClients(members: readonly string[]): Promise<void>;
   etcdUses(): readonly EtcdUse[];
   openCalls(): readonly Call[];
+  hasContactSince(calls: readonly Call[], sinceMs: number): boolean;
   /** Adds members to the fabric, and resolves to the port and the password of its SOCKS server. */
   addMembers(members: readonly FabricMember[]): Promise<{ readonly port: number; readonly password: string }>;
   portFor(call: Call, address: Address): Promise<number>;

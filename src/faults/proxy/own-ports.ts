@@ -79,7 +79,10 @@ export class OwnPorts {
     const deaf = [...this.#listeners.values()].filter(({ call }) => this.#proxy.dropsPackets(call));
     if (deaf.length === 0) return;
     const wanted = new Set(tcpSockets('connecting').map(({ remotePort }) => remotePort));
-    for (const { call, port } of deaf) if (wanted.has(port) || this.#proxy.hasSeen(call)) this.#proxy.countCut(call);
+    for (const { call, port } of deaf) {
+      if (wanted.has(port)) this.#proxy.noteContact(call);
+      if (wanted.has(port) || this.#proxy.hasSeen(call)) this.#proxy.countCut(call);
+    }
   }
 
   async close(): Promise<void> {

@@ -69,6 +69,8 @@ export class LinkProxy {
   readonly #counters = new Map<string, Counter>();
   /** Has an entry for every call that was ever made. */
   readonly #routes = new Map<string, Route>();
+  /** When each call last had a connection or an attempt, in Unix time. */
+  readonly #contactsMs = new Map<string, number>();
   /** The relay's open ports. */
   readonly #listeners = new Map<Server, Call>();
   readonly #portClosers: (() => void)[] = [];
@@ -155,6 +157,22 @@ export class LinkProxy {
     return this.#routes.has(keyOf(caller, server));
   }
 
+  noteContact({ caller, server }: Call): void {
+    this.#contactsMs.set(keyOf(caller, server), Date.now());
+  }
+
+  /**
+   * Whether the call has had a connection, or an attempt, since this Unix time. Under a rule that refuses connections it
+   * counts as attempted, because the kernel refuses them without telling us.
+   */
+  hasContactSince(call: Call, sinceMs: number): boolean {
+    const key = keyOf(call.caller, call.server);
+    const route = this.#routes.get(key);
+    if (route === undefined) return false;
+    const isRefusing = directions.some((direction) => route.rules[direction].refuses);
+    return isRefusing || isInUse(route) || (this.#contactsMs.get(key) ?? 0) >= sinceMs;
+  }
+
   rulesOf({ caller, server }: Call): ConnectionRules {
     const ruleOf = (from: string, to: string) => this.#rules.get(keyOf(from, to)) ?? wholeLink(from, to);
     return { up: ruleOf(caller, server), down: ruleOf(server, caller) };
@@ -198,7 +216,10 @@ export class LinkProxy {
           ? undefined
           : (wire) => new CallInterceptor(call, wire, hooks, this.recording?.recorderFor(call, server)),
       etcdReader: call.isOnFabric ? undefined : this.etcdClients?.readerFor(call.caller, call.server),
-      onClosed: () => connections.delete(connection) && this.#report(route),
+      onClosed: () => {
+        this.noteContact(call);
+        if (connections.delete(connection)) this.#report(route);
+      },
     });
     connections.add(connection);
     if (connections.size > this.#connectionsMax) {

@@ -87,6 +87,10 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     },
     etcdUses: () => proxy.etcdUses(),
     openCalls: () => proxy.openCalls(),
+    hasContactSince(calls, sinceMs) {
+      ports.countDropped();
+      return calls.some((call) => proxy.hasContactSince(call, sinceMs));
+    },
     addMembers: async (members) => ({ port: await socks.addMembers(members), password }),
     portFor: (call, address) => ports.portFor(call, address),
     setRunning: (name, isRunning) => ports.setRunning(name, isRunning),

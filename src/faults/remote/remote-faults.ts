@@ -3,6 +3,7 @@
  * counts once the members have shown its effect, and a heal once its member is back.
  */
 
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
@@ -25,10 +26,16 @@ const newsMs = 250;
 /** A member that is silent for less than this may only be slow. */
 const silenceMs = 5_000;
 
+const returnPollMs = 250;
+/** Under these faults, a member must not respond. */
+const silencingTypes: readonly string[] = ['kill', 'stop', 'pause'];
+
 /** These replace the texts that speak of signals. */
 const actions: Readonly<Record<string, string>> = { kill: 'killed', pause: 'paused' };
 
 export class RemoteFaults {
+  /** A sentence for each member that has responded again before its fault was healed. */
+  readonly returns: string[] = [];
   readonly #members: readonly RemoteMember[];
   readonly #commands: FaultCommands;
   readonly #cwd: string;
@@ -65,14 +72,35 @@ export class RemoteFaults {
     const others = this.#members.filter((other) => other !== member);
     const fault = new RemoteFault({ type, member, others, lines, withinMs: this.#commands.withinMs, cwd: this.#cwd });
     this.#faults.add(fault);
+    const healing = new AbortController();
+    let watched = Promise.resolve();
     return {
-      begin: (signal) => fault.begin(signal),
+      begin: async (signal) => {
+        const begun = await fault.begin(signal);
+        if (begun.ok) watched = this.#noteReturn(type, member, AbortSignal.any([signal, healing.signal]));
+        return begun;
+      },
       end: async () => {
+        healing.abort();
+        await watched;
         const healed = await fault.heal();
         if (healed.ok) this.#faults.delete(fault);
         return healed;
       },
     };
+  }
+
+  /** Asks a member that should be silent until `signal` aborts. A service manager may start it again by itself. */
+  async #noteReturn(type: string, member: RemoteMember, signal: AbortSignal): Promise<void> {
+    if (!silencingTypes.includes(type)) return;
+    const aborted = once(signal, 'abort').then(() => null);
+    for (await pause(returnPollMs, signal); !signal.aborted; await pause(returnPollMs, signal)) {
+      const answer = await Promise.race([member.ask(askMs), aborted]);
+      if (answer?.ok !== true) continue;
+      const advice = 'make the command keep the member down, for example by stopping its service manager';
+      this.returns.push(`${member.spec.name} came back by itself before its ${type} was healed: ${advice}`);
+      return;
+    }
   }
 }
 

@@ -225,6 +225,8 @@ export interface FaultFacts {
   readonly text: string;
   /** Names of processes. */
   readonly targets: readonly string[];
+  /** Present if the command has named a share of a cluster instead of a process. */
+  readonly share?: 'all' | 'majority' | 'minority' | undefined;
   /** The directions of links that the fault touches. */
   readonly links: readonly FaultLink[];
   /** Present if the fault suspends and resumes its targets all the time. They are not shown as paused. */

@@ -21,7 +21,7 @@ export class SimulatedContext extends StepContext {
 
   constructor(
     run: SimulatedRun,
-    options: Pick<StepContextOptions, 'clock' | 'interrupted' | 'scenario'>,
+    options: Pick<StepContextOptions, 'clock' | 'interrupted' | 'scenario' | 'qualify'>,
     execute: Execute,
   ) {
     super({

@@ -151,6 +151,7 @@ export async function simulateSearch(draw: SearchDraw) {
   await clock.run(engine.search());
   return {
     ...engine.verdict(),
+    verdictWith: engine.verdict.bind(engine),
     tookMs: deadline.elapsedMs(),
     stacks: lab.stacks,
     judgedRuns: lab.judgedRuns,

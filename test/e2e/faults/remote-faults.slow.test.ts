@@ -29,6 +29,20 @@ it('a scenario breaks the cluster through commands, and judges the history', asy
   expect((await outside.status()).faults).toEqual([]);
 });
 
+it('warns of a member that comes back by itself during its kill', async () => {
+  const { endpoints, faults, run, write } = await elsewhere({ members: 1 });
+  const cluster = { endpoints, faults: { kill: faults.kill } };
+  // The step stands in for a service manager.
+  const steps = [
+    { fault: 'kill etcd1' },
+    { run: `MEMBER=etcd1; ${faults.kill.heal}` },
+    { wait: 'leader' },
+    { wait: '3s' },
+  ];
+  const { exitCode, all } = await run(['chaos', 'run', write('a.yaml', { cluster, load: false, steps })]);
+  expect([exitCode, all]).toEqual([0, expect.stringContaining('warning: etcd1 came back by itself before its kill')]);
+});
+
 it('names `for` if a command outlasts it', async () => {
   const { endpoints, run, write } = await elsewhere({ members: 1 });
   const cluster = { endpoints, faults: { stop: { run: 'sleep 2', heal: 'true' } } };

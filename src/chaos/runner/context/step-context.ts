@@ -48,7 +48,7 @@ export interface StepContextOptions {
   readonly faults?: FaultWatch;
   /** Whether the first violation aborts `interrupted`. */
   readonly failsFast?: boolean;
-  /** Adds a qualifier to the run, and shows it at once. `line` is that of its cause in the scenario. */
+  /** Adds a qualifier to the run, and shows it at once. `line` is that of its cause in the scenario, or 0 for all steps. */
   readonly qualify?: (code: QualifierCode, text: string, line?: number) => void;
 }
 

@@ -137,6 +137,14 @@ export class Crashes {
     return crashChecks(await this.#unexplained(), stability, this.#clock);
   }
 
+  /** Like `checks`, for a run with several tests: forgets the crashes that it returns, and keeps watching. */
+  async takeChecks(): Promise<readonly CheckReport[]> {
+    const count = this.#crashes.length;
+    const crashes = await this.#unexplained();
+    this.#crashes.splice(0, count);
+    return crashChecks(crashes, [], this.#clock);
+  }
+
   /** Resolves to the state of each process that its policy has restarted. Call it only after the last heal. */
   async stability(faults: readonly Span[]): Promise<readonly Stability[]> {
     this.#stepsEndMs ??= this.#clock.monotonicMs();

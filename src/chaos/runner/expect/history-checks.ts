@@ -96,6 +96,12 @@ export function historyChecks(
   ];
 }
 
+/** Says whose writes a passed "lost writes" is about, because an application beside the load may have lost its own. */
+export function ofOwnLoad(report: CheckReport): CheckReport {
+  if (report.subject !== 'lost writes' || report.outcome !== 'passed') return report;
+  return { ...report, detail: `${report.detail}; only the writes of clusterctl's own load are checked` };
+}
+
 function reportOf({ check, verdict }: Finding, coverage: Coverage, { writeGapMs }: CheckLimits): CheckReport {
   const report = { kind: 'history', subject: check, detail: verdict.text } as const;
   const isMeasurement = check === 'write gap' && writeGapMs === null;

@@ -13,11 +13,13 @@ import type { Check } from '../check.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { type ObservedRun, topologyOf } from '../faults/observed-run.ts';
+import { type Gap, gapEndedByHeal } from '../faults/under-fault.ts';
 import { inconclusive } from '../judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
 
-type LeaderContext = Pick<StepContext, 'clock' | 'stalls' | 'faults'> & {
-  readonly run: { readonly observer: Observer; readonly participants: readonly Participant[] };
+type LeaderContext = Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'qualify'> & {
+  readonly run: ObservedRun & { readonly observer: Observer };
 };
 
 export class LeaderChecks implements Check {
@@ -123,6 +125,7 @@ export class LeaderChecks implements Check {
     const excuse = gaps.some(({ excusedMs }) => excusedMs > 0) ? ', not counting the time that faults excuse' : '';
     const detail = `at most ${Math.round(longestMs)} ms without a leader${excuse}`;
     if (longestMs <= limitMs) {
+      for (const { group, when } of gaps) this.#warnIfEndedByHeal({ check: 'leaderless', groups: [group], ...when });
       const seen = this.#timeline.periods.filter((period) => ids.includes(period.cluster)).length;
       const coverage = [{ what: 'leaders', phase: 'run', required: 1, seen, advice: 'add wait: leader' }] as const;
       return { kind: 'leaderless', outcome: 'passed', detail, coverage };
@@ -137,16 +140,25 @@ export class LeaderChecks implements Check {
     );
   }
 
+  #warnIfEndedByHeal(gap: Gap): void {
+    const { faults, run } = this.#context;
+    const warning = gapEndedByHeal(gap, faults.timeline.records, topologyOf(run));
+    if (warning !== null) this.#context.qualify(warning.code, warning.text, 0);
+  }
+
   /** Returns the times without a leader, on the clock of the run. */
-  #gaps(
-    cluster: string | null,
-  ): readonly { readonly when: Span; readonly countedMs: number; readonly excusedMs: number }[] {
+  #gaps(cluster: string | null): readonly {
+    readonly group: string;
+    readonly when: Span;
+    readonly countedMs: number;
+    readonly excusedMs: number;
+  }[] {
     const names = new Map(this.#members(cluster).map((one) => [one.member.clusterId ?? '', clusterNameOf(one)]));
     return [...names].flatMap(([id, name]) =>
       this.#timeline.leaderless(this.#clock.now(), [id]).map(({ fromMs, toMs }) => {
         const when = { fromMs: fromUnixMs(fromMs, this.#clock), toMs: fromUnixMs(toMs, this.#clock) };
         const excusedMs = this.#impact.leaderlessMs(name, when);
-        return { when, excusedMs, countedMs: toMs - fromMs - excusedMs };
+        return { group: name, when, excusedMs, countedMs: toMs - fromMs - excusedMs };
       }),
     );
   }

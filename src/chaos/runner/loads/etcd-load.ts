@@ -13,7 +13,7 @@ import { LoadThread } from '../../load/etcd/load-thread.ts';
 import type { Visit } from '../../load/etcd/thread-protocol.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
-import { historyChecks } from '../expect/history-checks.ts';
+import { historyChecks, ofOwnLoad } from '../expect/history-checks.ts';
 import { loadedWriteBytesMax, MemberWrites, pendingMaxMs, probeKey } from '../expect/member-writes.ts';
 import { inconclusive } from '../judge.ts';
 import { withDeadline } from '../waits.ts';
@@ -127,7 +127,7 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
           ),
         );
     },
-    check: (expect, counts) => [...reports, ...historyChecks(history, expect, counts)],
+    check: (expect, counts) => [...reports, ...historyChecks(history, expect, counts).map(ofOwnLoad)],
     async close() {
       for (const leave of leaves) leave();
       pending.abort();

@@ -1,6 +1,7 @@
 /** Runs the load of a scenario, of whichever kind, and turns its errors into check reports. */
 
 import { join } from 'node:path';
+import type { Qualifier } from '../../../base/qualifier.ts';
 import type { Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { clusterNames } from '../../../supervisor/participant.ts';
@@ -14,6 +15,8 @@ import type { MemberClient } from '../clusters/member-requests.ts';
 import { excuseWriteGap } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { MemberWrites, probeKey } from '../expect/member-writes.ts';
+import { topologyOf } from '../faults/observed-run.ts';
+import { gapEndedByHeal, uncheckedCluster } from '../faults/under-fault.ts';
 import { inconclusive } from '../judge.ts';
 import type { ScenarioRequest } from '../request.ts';
 import { commandLoad } from './command-load.ts';
@@ -144,8 +147,15 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
     const { groups = clusterNames(this.#context.run.participants) } = this.#load;
     const excusedMs = (fromMs: number, toMs: number) =>
       impact.lostMs(groups, { fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) });
+    const { run, faults } = this.#context;
+    const warn = (warning: Qualifier | null) => warning && this.#context.qualify(warning.code, warning.text, 0);
+    const onGap = (fromMs: number, toMs: number) => {
+      const gap = { check: 'writeGap', groups, fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) } as const;
+      warn(gapEndedByHeal(gap, faults.timeline.records, topologyOf(run)));
+    };
+    if (scenario.load.type === 'plan') warn(uncheckedCluster(faults.timeline.records, run.observer.observation()));
     return this.#load
-      .check({ ...scenario.expect, excusedMs }, counts)
+      .check({ ...scenario.expect, excusedMs, onGap }, counts)
       .map((report) =>
         excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context, (span) =>
           impact.lostMs(groups, span),

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { qualifier } from '../../../base/qualifier.ts';
 import { ok, type Result } from '../../../base/result.ts';
-import { parseShell } from '../../../base/shell-syntax.ts';
+import { parseShell, type ShellCommand } from '../../../base/shell-syntax.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { bundledFolders } from '../../../run/bundled-folders.ts';
 import { defaultAddressWarning } from '../../../run/sharing/rules.ts';
@@ -25,6 +25,7 @@ import { type Done, late } from './done.ts';
 import { leaderWithinMs } from './fault-step.ts';
 
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
+const silentSuccess = describeExit({ code: 0, signal: null });
 const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
 
 /** Runs a command with the endpoints of the members that it is meant for. */
@@ -47,22 +48,32 @@ export async function runCommandStep(
   const etcdctl = join(bundled.value.last, 'etcdctl');
   const script = `${shellWord(etcdctl)} ${task.line}`;
   // The flags of a command after `&&` or `|` are not those of this etcdctl.
-  const ownWords = parseShell(script)[0]?.commands[0]?.words.join(' ') ?? '';
+  const commands = parseShell(script).flatMap((statement) => statement.commands);
+  const ownWords = commands[0]?.words.join(' ') ?? '';
   const hasEndpoints = endpointsFlag.test(ownWords);
   const usesService =
     !hasEndpoints && endpoints === '' && isOfService('ETCDCTL_ENDPOINTS', context.run.services.declared);
-  const done = await runCommand(context, script, task.withinMs, {
+  const ran = await runCommand(context, script, task.withinMs, {
     ...env,
     // etcdctl refuses a flag if its variable is set as well.
     ...(!usesService && { ETCDCTL_ENDPOINTS: hasEndpoints || endpoints === '' ? undefined : endpoints }),
     ...(userFlag.test(ownWords) && { ETCDCTL_USER: undefined }),
   });
+  // etcdctl exits with 0 and prints nothing for a missing key.
+  const foundNoKey = ran.detail === silentSuccess && printsKeys(commands);
+  const done = foundNoKey ? { ...ran, detail: `found no key, and ${silentSuccess}` } : ran;
   if (hasEndpoints || usesService) return done;
   if (endpoints === '') return { ...done, warning: qualifier('default-endpoint', defaultAddressWarning) };
   if (done.outcome === 'passed' || task.on !== undefined) return done;
   const { minority } = sidesOf(await context.poll());
   const advice = `it may have asked ${minority.join(' or ')}, which is cut off: add on: majority to the step`;
   return minority.length === 0 ? done : { ...done, detail: `${done.detail} (${advice})` };
+}
+
+/** Whether the script is one `get` whose output has the keys that it finds. */
+function printsKeys([first, ...others]: readonly ShellCommand[]): boolean {
+  const words = first?.words ?? [];
+  return others.length === 0 && words.includes('get') && !words.some((word) => /^>|^--print-value-only/.test(word));
 }
 
 async function addressees(context: StepContext, on: Addressee): Promise<Result<readonly string[], string>> {

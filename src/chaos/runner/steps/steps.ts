@@ -16,6 +16,7 @@ import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
 import { Rechecks } from '../expect/rechecks.ts';
+import { lateSuccess, type Success } from '../faults/under-fault.ts';
 import type { AroundSequence } from '../loads/load.ts';
 import type { ProgressListener } from '../request.ts';
 import { pause } from '../waits.ts';
@@ -242,16 +243,19 @@ export class StepRunner {
     this.#rechecks.replace(expect);
     if (task.type === 'run' || task.type === 'etcdctl' || task.type === 'action') this.#elections.commandStarted(line);
     const isOnAll = task.type === 'fault' && targetsOf(task.command).some((target) => groupIn(target) !== null);
+    const fromMs = this.#clock.monotonicMs();
     const done = await (isOnAll
       ? this.#context.faults.asOne(text.replace('fault ', ''), () => this.#do(task))
       : this.#doOrExamine(task));
     if (done.warning !== undefined) this.#context.qualify(done.warning.code, done.warning.text, line);
+    const check = done.outcome === 'passed' ? timedCheckOf(task) : null;
+    if (check !== null) this.#warnIfLate({ ...check, fromMs, toMs: this.#clock.monotonicMs() }, line);
     if (task.type === 'wait' && task.until === 'new-leader' && done.outcome === 'passed') {
       const reused = this.#elections.count(this.#context.run.observer.observation());
       if (reused !== undefined) this.#context.qualify('reused-election', reused, line);
     }
     const endMs = done.healsMs ?? this.#clock.monotonicMs() + expectWithinMs;
-    const answers = done.outcome === 'passed' ? await checkAnswers(expect, this.#context, endMs) : [];
+    const answers = done.outcome === 'passed' ? await this.#expect(step, endMs) : [];
     if (this.#context.interrupted.aborted) return;
     const at = this.#results.length;
     const action = { action: task.type, ...(task.type === 'wait' && { until: task.until }) };
@@ -282,6 +286,23 @@ export class StepRunner {
       this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
   }
 
+  /** Resolves to the results of a step's `expect`, which must be met by `endMs`. */
+  async #expect({ expect, line }: PlannedStep, endMs: number): Promise<readonly CheckReport[]> {
+    const fromMs = this.#clock.monotonicMs();
+    const answers = await checkAnswers(expect, this.#context, endMs);
+    // A refusal is confirmed by a timeout, and the end of a fault cannot have caused it.
+    for (const { outcome, subject, when } of answers)
+      if (outcome === 'passed' && subject !== 'refuses' && when !== undefined)
+        this.#warnIfLate({ name: 'the expect', fromMs, toMs: when.toMs }, line);
+    return answers;
+  }
+
+  /** A sequence is spared, because it times its faults to reach a state. */
+  #warnIfLate(success: Success, line: number): void {
+    const late = this.#try === null ? lateSuccess(success, this.#context.faults.timeline.records) : null;
+    if (late !== null) this.#context.qualify(late.code, late.text, line);
+  }
+
   #checkOverlaps(step: FaultStep, faults: readonly string[]): void {
     const warning = this.#overlaps.warningFor(step);
     if (warning !== null) this.#context.qualify('missed-overlap', warning);
@@ -303,7 +324,7 @@ export class StepRunner {
     if (majority === null && minority === null && checks.length === 0) return;
     if (this.#hasStopped) return;
     const startMs = this.#clock.monotonicMs();
-    const answers = await checkAnswers(step.expect, this.#context, startMs + expectWithinMs);
+    const answers = await this.#expect(step, startMs + expectWithinMs);
     if (this.#context.interrupted.aborted) return;
     const done = withAnswers({ outcome: 'passed', detail: '' }, answers);
     const { text, name, line } = step;
@@ -380,6 +401,13 @@ export class StepRunner {
         return unreachable(task);
     }
   }
+}
+
+/** Returns null for a step that may end after a fault, such as a pause or a wait for the recovery. */
+function timedCheckOf(task: Single): Pick<Success, 'name' | 'mayBeLong'> | null {
+  if (task.type === 'run') return { name: 'the command', mayBeLong: true };
+  if (task.type === 'etcdctl') return { name: 'etcdctl' };
+  return task.type === 'wait' && task.until === 'new-leader' ? { name: 'the wait for a new leader' } : null;
 }
 
 function awaitsProgress(task: Single): boolean {

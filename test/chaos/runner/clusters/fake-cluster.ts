@@ -1,7 +1,10 @@
 /** A declared cluster without processes. A test sets its faults and roles, and advances its clock. */
+
 import type { ObservedRun } from '../../../../src/chaos/runner/faults/observed-run.ts';
+import { groupIn } from '../../../../src/faults/model/target-resolver.ts';
 import { planFaults } from '../../../../src/faults/planning/all-target.ts';
 import { healthyRun } from '../../../../src/faults/planning/dry-run.ts';
+import { targetsOf } from '../../../../src/faults/planning/plan.ts';
 import { isInjection } from '../../../../src/faults/table.ts';
 import type { ClusterTraits } from '../../../../src/supervisor/config/clusters.ts';
 import type {
@@ -37,6 +40,7 @@ export function faultsOf(words: string, participants: readonly Participant[], in
   const live = healthyRun(participants, () => participants.map(({ name }) => name));
   const plans = isInjection(command) ? planFaults(command, live, { below: () => 0 }) : null;
   if (!plans?.ok) throw new Error(`cannot plan ${words}: ${plans?.error}`);
+  const [group] = targetsOf(command).flatMap((target) => groupIn(target) ?? []);
   return plans.value.map(({ command: injection, targets, links = [], text }) => ({
     id: `${words} ${targets} ${injectedMs}`,
     type: injection.type,
@@ -49,7 +53,8 @@ export function faultsOf(words: string, participants: readonly Participant[], in
     delayMs: null,
     injectedMs,
     effectiveMs: injectedMs,
-    healsMs: null,
+    healsMs: injection.forMs === undefined ? null : injectedMs + injection.forMs,
+    ...(group && { share: group.share }),
   }));
 }
 

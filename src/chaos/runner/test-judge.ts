@@ -1,0 +1,116 @@
+/**
+ * Qualifies tests whose checks are the user's own code: those of `clusterctl test` and of the libraries. It applies the
+ * rules of scenarios to what the run can see of such a test.
+ */
+
+import type { Clock } from '../../base/ports.ts';
+import { type Qualifier, qualifiersOf } from '../../base/qualifier.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import { ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
+import { runClock } from '../clock.ts';
+import type { Span } from '../result/result.ts';
+import { Crashes, type WatchedRun } from './crashes/crashes.ts';
+import { FaultWatch } from './faults/fault-watch.ts';
+import { type ObservedRun, topologyOf } from './faults/observed-run.ts';
+import type { FaultRecord } from './faults/timeline.ts';
+import { gapEndedByHeal, lateSuccess, type Success, uncheckedCluster } from './faults/under-fault.ts';
+import { ClientCuts, type RelayedRun } from './usage/client-cuts.ts';
+import { pause } from './waits.ts';
+
+/** What has just happened in a test. */
+export type TestEvent =
+  /** Faults were healed. */
+  | { readonly type: 'healed' }
+  /** A check has succeeded, after this many milliseconds. */
+  | ({ readonly type: 'succeeded'; readonly tookMs: number } & Pick<Success, 'name' | 'mayBeLong'>)
+  /** A load that ran for `tookMs` has passed. `gaps` have met its `writeGap`, and are on the clock of its history. */
+  | { readonly type: 'load-passed'; readonly tookMs: number; readonly gaps: readonly Span[] }
+  /** The test is over, so its active faults are about to end. */
+  | { readonly type: 'ended' };
+
+/** Effects are polled, so one that the last request of a test has caused may show this much later. */
+const effectDelayMs = 500;
+
+export class TestJudge {
+  readonly #run: ObservedRun;
+  readonly #clock: Clock;
+  readonly #faults: FaultWatch;
+  readonly #crashes: Crashes;
+  readonly #cuts: ClientCuts;
+  readonly #crashAdvice: string;
+  /** The ids of the faults whose end has been judged. */
+  readonly #judged = new Set<string>();
+  readonly #closed = new AbortController();
+
+  /** `crashAdvice` ends the text of a crash: where the user finds the log. */
+  constructor(run: ObservedRun & WatchedRun & RelayedRun, clock: Clock, crashAdvice: string) {
+    this.#run = run;
+    this.#clock = clock;
+    this.#crashAdvice = crashAdvice;
+    this.#faults = new FaultWatch(run.observer, clock);
+    this.#crashes = new Crashes(run, { lastWords: () => '' }, clock, this.#faults.timeline);
+    this.#cuts = new ClientCuts(run, this.#faults, clock);
+  }
+
+  /** Resolves to the warnings that follow from the event. Each crash, and the end of each fault, is judged once. */
+  async judge(event: TestEvent): Promise<readonly Qualifier[]> {
+    const { records } = this.#faults.timeline;
+    const nowMs = this.#clock.monotonicMs();
+    switch (event.type) {
+      case 'healed':
+        return this.#judgeEnds(records.filter(({ heal }) => heal !== null));
+      case 'succeeded':
+        return [lateSuccess({ ...event, fromMs: nowMs - event.tookMs, toMs: nowMs }, records) ?? []].flat();
+      case 'load-passed':
+        return this.#judgeLoad(nowMs - event.tookMs, event.gaps);
+      case 'ended':
+        return [...(await this.#judgeEnds(records)), ...(await this.#judgeCrashes())];
+    }
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#cuts.close();
+    this.#faults.close();
+  }
+
+  async #judgeEnds(records: readonly FaultRecord[]): Promise<readonly Qualifier[]> {
+    const fresh = records.filter(({ fault }) => !this.#judged.has(fault.id));
+    for (const { fault } of fresh) this.#judged.add(fault.id);
+    return (await Promise.all(fresh.map((record) => this.#judgeEnd(record)))).flat();
+  }
+
+  async #judgeEnd(record: FaultRecord): Promise<readonly Qualifier[]> {
+    const { fault } = record;
+    if (fault.links.length === 0) return [];
+    const idleCuts = await this.#cuts.judge(record);
+    const seen = new AbortController();
+    const late = pause(effectDelayMs, AbortSignal.any([seen.signal, this.#closed.signal]), this.#clock).then(
+      () => null,
+    );
+    const effectMs = await Promise.race([this.#faults.effect(fault.id), late]).finally(() => seen.abort());
+    return effectMs === null ? qualifiersOf('no-effect', ineffectiveWarnings([fault])) : idleCuts;
+  }
+
+  /** A fault may be announced after the exit that it has caused, so crashes are judged only at the end. */
+  async #judgeCrashes(): Promise<readonly Qualifier[]> {
+    const reports = await this.#crashes.takeChecks();
+    const texts = reports.map(({ detail }) => `${detail}, and no fault caused it (${this.#crashAdvice})`);
+    return qualifiersOf('crash', texts);
+  }
+
+  #judgeLoad(startMs: number, gaps: readonly Span[]): readonly Qualifier[] {
+    const records = this.#faults.timeline.records.filter(({ heal }) => heal === null || heal.atMs > startMs);
+    const toRunClock = runClock(startMs);
+    const ofGaps = gaps.map(({ fromMs, toMs }) => {
+      const gap = {
+        check: 'writeGap',
+        groups: [etcdCluster],
+        fromMs: toRunClock(fromMs),
+        toMs: toRunClock(toMs),
+      } as const;
+      return gapEndedByHeal(gap, records, topologyOf(this.#run));
+    });
+    return [...ofGaps, uncheckedCluster(records, this.#run.observer.observation())].filter((item) => item !== null);
+  }
+}

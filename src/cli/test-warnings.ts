@@ -1,0 +1,49 @@
+/** Prints the warnings of `clusterctl test`, which shows no output of its processes, and applies `--fail-on-warnings`. */
+
+import { isWarning } from '../base/notice.ts';
+import { preventsPass, type Qualifier, type WarningPolicy } from '../base/qualifier.ts';
+import { historyClock } from '../chaos/clock.ts';
+import { TestJudge } from '../chaos/runner/test-judge.ts';
+import type { Report } from '../run/report.ts';
+import type { Run } from '../run/run.ts';
+import { complain } from './complain.ts';
+import { exitCode } from './exit-codes.ts';
+
+export class TestWarnings {
+  readonly #policy: WarningPolicy;
+  readonly #qualifiers: Qualifier[] = [];
+
+  constructor(policy: WarningPolicy) {
+    this.#policy = policy;
+  }
+
+  readonly report: Report = (notice) => {
+    if (isWarning(notice)) this.#qualifiers.push(notice);
+    complain(notice);
+  };
+
+  /** Watches the run until it ends. The returned function reports on the test, once its command has exited. */
+  watch(run: Run): () => Promise<void> {
+    const judge = new TestJudge(
+      run,
+      historyClock,
+      '--exit-on-error fails the test on a crash, and --keep keeps the logs',
+    );
+    run.ending.addEventListener('abort', () => judge.close());
+    return async () => {
+      for (const item of await judge.judge({ type: 'ended' })) this.report(item);
+    };
+  }
+
+  /** Returns the exit code of a test that has ended with `code`. A failure keeps its own. */
+  exitCodeOf(code: number): number {
+    const preventing = this.#qualifiers.filter((item) => preventsPass(item, this.#policy));
+    if (code !== exitCode.ok || preventing.length === 0) return code;
+
+    const codes = [...new Set(preventing.map((item) => item.code))].join(',');
+    const isBlocked = preventing.some(({ level }) => level === 'blocker');
+    const advice = isBlocked ? 'remove the cause' : `remove the cause, or pass --accept-warnings ${codes}`;
+    complain(`the command has passed, but the test is inconclusive because of ${codes}: ${advice}`);
+    return exitCode.undecided;
+  }
+}

@@ -1,0 +1,117 @@
+/** Checks that pass only after their fault, on a cluster without processes and in virtual time. */
+import { describe, expect, it } from 'vitest';
+import { ok } from '../../../../src/base/result.ts';
+import { checkWriteGap } from '../../../../src/chaos/history/write-gap.ts';
+import { FaultImpact } from '../../../../src/chaos/runner/clusters/fault-impact.ts';
+import { LeaderChecks } from '../../../../src/chaos/runner/expect/leader-checks.ts';
+import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
+import { gapEndedByHeal, lateSuccess, uncheckedCluster } from '../../../../src/chaos/runner/faults/under-fault.ts';
+import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
+import { scheduleOf } from '../../../../src/chaos/scenario/schedule.ts';
+import { formatFault } from '../../../../src/faults/planning/parse.ts';
+import type { FaultCommand } from '../../../../src/faults/table.ts';
+import { facts, member } from '../../../ui/observations.ts';
+import { scenarioOf } from '../../phases/faults/shop.ts';
+import { SimulatedContext, type SimulatedRun } from '../../verdict/simulated-context.ts';
+import { FakeCluster, faultsOf, membersOf } from '../clusters/fake-cluster.ts';
+
+/** Resolves to the codes of a scenario that passes. The cluster has a new leader, and `check` succeeds, from `backMs` on. */
+async function codesOf(text: string, backMs: number): Promise<readonly string[]> {
+  const scenario = scenarioOf(`load: false\n${text}`);
+  const cluster = new FakeCluster();
+  const { clock, run: observed } = cluster;
+  const execute = async (command: FaultCommand) => {
+    cluster.inject(formatFault(command));
+    if (command.forMs !== undefined) clock.after(command.forMs, () => cluster.heal());
+    return ok({ text: '', faults: observed.faults.faults() });
+  };
+  const run = { ...observed, everybody: [], faults: { ...observed.faults, execute } } as unknown as SimulatedRun;
+  const codes: string[] = [];
+  const qualify = (code: string) => void codes.push(code);
+  const options = { clock, interrupted: new AbortController().signal, scenario, qualify };
+  const context = new SimulatedContext(run, options, async () => Number(clock.now() < backMs));
+  const leaderless = new LeaderChecks(scenario.expect, context, new FaultImpact(scenario, context));
+  const steps = new StepRunner(context, { begin() {}, end() {}, check() {} });
+  cluster.elect('a');
+  clock.after(backMs, () => {
+    for (const name of ['a', 'c']) cluster.set(name, { role: 'follower' });
+    cluster.elect('b');
+  });
+
+  await clock.run(steps.carryOut(scheduleOf(scenario, 1, [])));
+
+  const outcomes = [...steps.results, ...leaderless.judge()].map(({ outcome }) => outcome);
+  expect(new Set(outcomes)).toEqual(new Set(['passed']));
+  return codes;
+}
+
+describe('a scenario', () => {
+  const kill = '{ fault: kill a, for: 2s }';
+  const newLeader = '{ wait: new-leader }';
+  const expectation = '{ wait: 100ms, expect: { exec: check } }';
+
+  it.each([
+    [`${kill}, ${newLeader}`, 3_000, ['passed-after-fault']],
+    [`${kill}, ${expectation}`, 3_000, ['passed-after-fault']],
+    [`${kill}, { do: [{ wait: 1s }], expect: { exec: check } }`, 3_000, ['passed-after-fault']],
+    [`${kill}, ${newLeader}`, 1_000, []],
+    [`${kill}, ${expectation}`, 1_000, []],
+    [`${kill}, { wait: 2500ms }, ${newLeader}`, 3_000, []],
+    [`${kill}, { wait: caught-up }`, 3_000, []],
+    [`{ fault: kill a }, ${newLeader}`, 3_000, []],
+    [`{ fault: kill all, for: 2s }, ${newLeader}`, 3_000, []],
+    [`{ fault: kill majority, for: 2s }, ${expectation}`, 3_000, []],
+  ])('[%s] on a cluster that is back after %i ms gets %j', async (steps, backMs, codes) => {
+    expect(await codesOf(`steps: [${steps}]`, backMs)).toEqual(codes);
+  });
+
+  it.each([
+    [kill, 2_100, ['gap-ended-by-heal']],
+    [kill, 1_500, []],
+    [`${kill}, { fault: kill b }`, 2_100, []],
+  ])('with leaderless and [%s], whose gap ends after %i ms, gets %j', async (steps, backMs, codes) => {
+    expect(await codesOf(`steps: [${steps}, { wait: 5s }]\nexpect: { leaderless: 6s }`, backMs)).toEqual(codes);
+  });
+});
+
+const participants = membersOf('kv', ['a', 'b', 'c']);
+
+/** Returns the records of a fault that is injected at 0. */
+function recordsOf(words: string) {
+  const timeline = new FaultTimeline();
+  for (const fault of faultsOf(words, participants)) timeline.inject(fault, 0);
+  return timeline.records;
+}
+
+it('a long command has a code of its own, and is told to drop for or to accept the code', () => {
+  const command = { name: 'the command', mayBeLong: true, fromMs: 10, toMs: 3_000 };
+  expect(lateSuccess(command, recordsOf('kill a --for 2s'))).toMatchObject({
+    code: 'outlasted-fault',
+    text: expect.stringMatching(/drop `for`.*accept outlasted-fault/),
+  });
+});
+
+it.each([
+  ['lasts as long as the fault', [0, 2_050, 2_100], 1],
+  ['is a short pause around the heal', [0, 900, 1_800, 2_050], 0],
+  ['ends under the fault', [0, 1_900, 2_010], 0],
+])('a write gap that %s, with writes at %j, gets %i warnings', (_, returns, count) => {
+  const warnings: unknown[] = [];
+  const onGap = (fromMs: number, toMs: number) => {
+    const gap = { check: 'writeGap', groups: ['kv'], fromMs, toMs } as const;
+    warnings.push(gapEndedByHeal(gap, recordsOf('kill a --for 2s'), { participants, calls: [], tasks: [] }));
+  };
+  const acknowledged = returns.map((returnMs) => ({ returnMs }));
+  checkWriteGap({ fromMs: 0, toMs: 2_100, acknowledged, witnessOf: () => [] }, { writeGapMs: 5_000, onGap });
+  expect(warnings.filter((warning) => warning !== null)).toHaveLength(count);
+});
+
+it.each([
+  [['kill b'], 'the faults have hit b, but the load checks only the cluster of a'],
+  [['kill a'], undefined],
+  [['kill a', 'kill b'], undefined],
+])('with two clusters, the load of the first and %j gets %j', (faults, text) => {
+  const processes = ['a', 'b'].map((name, at) => facts(at, { name, member: member(at, { clusterId: name }) }));
+  const now = { atMs: 0, startedMs: 0, processes, links: [], faults: [], events: [], messages: [] };
+  expect(uncheckedCluster(faults.flatMap(recordsOf), now)?.text.split(':')[0]).toBe(text);
+});

@@ -1,0 +1,123 @@
+/** Crosses each code of a warning with each entry point where it can occur. */
+import { readFileSync } from 'node:fs';
+import { afterEach, expect, it, vi } from 'vitest';
+import {
+  lenientPolicy,
+  type Qualifier,
+  type QualifierCode,
+  qualifier,
+  qualifierCodes,
+  qualifierLine,
+  rowOf,
+  type WarningPolicy,
+} from '../../src/base/qualifier.ts';
+import { junitXml } from '../../src/chaos/evidence/junit.ts';
+import { qualified } from '../../src/chaos/runner/judge.ts';
+import { trialQualifier } from '../../src/chaos/search/process-lab.ts';
+import { explorationMarkdown } from '../../src/chaos/search/report.ts';
+import { TestWarnings } from '../../src/cli/test-warnings.ts';
+import { Warnings } from '../../src/library/warnings.ts';
+import { plainDraw, simulateRun, simulateSearch } from './verdict/simulated-search.ts';
+
+/** A session is the library. `trial` is a warning about the steps that a search has generated. */
+type EntryPoint = 'scenario' | 'search' | 'trial' | 'test' | 'library';
+
+const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
+  stack: ['scenario', 'search', 'test', 'library'],
+  'no-tap': ['scenario', 'search', 'test', 'library'],
+  'out-of-reach': ['search'],
+  'unknown-option': ['library'],
+  'ignored-exit-code': ['scenario', 'search'],
+  'background-process': ['scenario', 'search'],
+  'bare-share': ['scenario', 'search', 'library'],
+  'doubtful-step': ['scenario', 'search'],
+  'empty-check': ['scenario', 'search', 'library'],
+  'unmatched-pattern': ['scenario', 'search'],
+  'ambiguous-response': ['scenario', 'search'],
+  'default-endpoint': ['scenario'],
+  'silent-process': ['scenario'],
+  'unused-folder': ['scenario', 'search'],
+  'partial-fault': ['scenario', 'search', 'library'],
+  crash: ['test', 'library'],
+  'no-effect': ['scenario', 'trial', 'test', 'library'],
+  'idle-cut': ['scenario', 'trial', 'library'],
+  'missed-overlap': ['scenario', 'trial'],
+  'reused-election': ['scenario', 'trial'],
+  'passed-after-fault': ['scenario', 'trial', 'library'],
+  'outlasted-fault': ['scenario', 'trial', 'library'],
+  'gap-ended-by-heal': ['scenario', 'trial', 'library'],
+  'fault-already-over': ['library'],
+  'member-returned': ['scenario'],
+  'unchecked-cluster': ['scenario', 'trial', 'library'],
+};
+
+const run = await simulateRun(plainDraw, [{ wait: '1s' }]);
+const search = await simulateSearch({ ...plainDraw, explore: 'only: [restart db]', hasSweep: false, forMs: 60_000 });
+
+/** Each returns whether a passing test still passes with this warning, and what the user is shown. */
+const entryPoints: Record<EntryPoint, (item: Qualifier, policy: WarningPolicy) => readonly [boolean, string]> = {
+  scenario(item, policy) {
+    const result = qualified(run, [item], policy);
+    return [result.outcome === 'passed', junitXml([result])];
+  },
+  search(item, policy) {
+    const verdict = search.verdictWith([trialQualifier(item, 'trial.yaml') ?? []].flat(), policy);
+    const start = { version: 1, name: '', project: '', seed: 1, learned: '' } as const;
+    return [verdict.outcome === 'passed', explorationMarkdown({ ...start, ...verdict })];
+  },
+  trial: (item, policy) => entryPoints.search(item, policy),
+  test(item, policy) {
+    const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    const warnings = new TestWarnings(policy);
+    warnings.report(item);
+    expect(warnings.exitCodeOf(7)).toBe(7);
+    return [warnings.exitCodeOf(0) === 0, write.mock.calls.join()];
+  },
+  library(item, policy) {
+    const shown: string[] = [];
+    const warnings = new Warnings(policy, (one) => shown.push(qualifierLine(one)));
+    // The second test of a shared cluster has the same warning.
+    const [first, second] = [1, 2].map(() => {
+      warnings.add([item]);
+      return warnings.endTest() === null;
+    });
+    expect(second).toBe(first);
+    return [first === true, shown.join()];
+  },
+};
+
+afterEach(() => vi.restoreAllMocks());
+
+const warningCodes = qualifierCodes.filter((code) => rowOf(code).level === 'warning');
+
+it('has a row for each code of a warning', () => {
+  expect(Object.keys(table).toSorted()).toEqual(warningCodes.toSorted());
+});
+
+it('the manual lists each code under its level', () => {
+  const page = readFileSync(new URL('../../docs/reference/warnings.md', import.meta.url), 'utf8');
+  const listed = [...page.matchAll(/^\| (\w+) \| cause \|\n((?:\|.*\n)+)/gm)].flatMap(([, level, rows = '']) =>
+    [...rows.matchAll(/^\| `([\w-]+)`/gm)].map(([, code]) => `${level} ${code}`),
+  );
+  expect(listed.toSorted()).toEqual(qualifierCodes.map((code) => `${rowOf(code).level} ${code}`).toSorted());
+});
+
+it.each(warningCodes.flatMap((code) => (table[code] ?? []).map((entry) => [code, entry] as const)))(
+  '%s in a %s is always shown, and prevents a pass only with failOnWarnings',
+  (code, entry) => {
+    const policies = [
+      lenientPolicy,
+      { failOnWarnings: true, acceptWarnings: [] },
+      { failOnWarnings: true, acceptWarnings: [code] },
+    ];
+    const results = policies.map((policy) => entryPoints[entry](qualifier(code, 'a doubt'), policy));
+    expect(results.map(([passes]) => passes)).toEqual([true, entry === 'trial', true]);
+    for (const [, shown] of results) expect(shown).toContain('a doubt');
+  },
+);
+
+it('a search leaves out what has its place in the file of a trial', () => {
+  const places = ['trial.yaml', 'trial.yaml:3', 'Procfile:1'];
+  const kept = places.map((place) => trialQualifier(qualifier('stack', '', place), 'trial.yaml')?.place);
+  expect(kept).toEqual([undefined, undefined, 'Procfile:1']);
+});

@@ -1,0 +1,110 @@
+/** Warnings arrive from a real cluster, and fail a test with `failOnWarnings`. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type ClusterOptions, startCluster } from 'clusterctl';
+import { execa } from 'execa';
+import { expect, it, onTestFinished } from 'vitest';
+import { until } from '../../support/until.ts';
+
+const bin = join(import.meta.dirname, '../../../bin/clusterctl');
+
+async function start(options: ClusterOptions) {
+  const cluster = await startCluster({ recovery: 'etcd', failOnWarnings: true, ...options });
+  onTestFinished(() => cluster.close());
+  return cluster;
+}
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+/** Resolves to the codes of the warnings with which a call rejects. */
+async function codesOf(call: Promise<unknown>): Promise<readonly string[]> {
+  const message = await call.then(() => '', String);
+  return message === '' ? [] : (message.match(/(?<=\[)[\w-]+(?=\]$)/gm) ?? [message]);
+}
+
+async function put(url = ''): Promise<void> {
+  const request = { method: 'POST', headers: { connection: 'close' }, body: '{"key":"YQ=="}' };
+  expect((await fetch(`${url}/v3/kv/put`, request)).status).toBe(200);
+}
+
+it('each test of a shared cluster is judged by itself', { timeout: 120_000 }, async () => {
+  const cluster = await start({ members: 1, links: true });
+  const [relayed] = await cluster.endpointsOf('app');
+
+  await cluster.partition({ isolate: 'app' });
+  expect(await codesOf(cluster.reset())).toEqual(['no-effect']);
+
+  // The client has left the relay, as one does that syncs its endpoints.
+  await put(relayed);
+  await put(cluster.endpoints[0]);
+  await cluster.reset();
+  await cluster.during(cluster.partition({ isolate: 'app' }), () => put(cluster.endpoints[0]));
+  expect(await codesOf(cluster.reset())).toEqual(['idle-cut']);
+
+  cluster.acceptWarnings('fault-already-over');
+  await cluster.during(cluster.change('compact'), () => {});
+  expect(await codesOf(cluster.reset())).toEqual([]);
+
+  await put(cluster.endpoints[0]);
+  await cluster.during(cluster.change('compact'), () => {});
+  expect(await codesOf(cluster.reset())).toEqual(['fault-already-over']);
+
+  // A single member cannot fail over. On a slow machine, the kill is over before the wait begins.
+  await cluster.kill('etcd1', { for: '2s' });
+  await cluster.newLeader({ within: '1m' });
+  expect(await codesOf(cluster.reset())).toEqual([expect.stringMatching(/passed-after-fault|fault-already-over/)]);
+
+  await expect(cluster.newLeader({ within: 100 })).rejects.toThrow('as before');
+  expect(() => cluster.acceptWarnings('crsh')).toThrow('did you mean crash?');
+});
+
+it('check() names a dead member, and close() reports its crash', async () => {
+  const folder = newFolder();
+  writeFileSync(join(folder, 'Procfile'), 'etcd: etcd\n');
+  const cluster = await start({ procfile: join(folder, 'Procfile'), members: 3 });
+  await cluster.load();
+  const status = async () => {
+    const { stdout } = await execa(bin, ['status', '--json'], { env: cluster.env });
+    const { processes }: { processes: { name: string; pid: number; state: string }[] } = JSON.parse(stdout);
+    return processes.find(({ name }) => name === 'etcd2') ?? expect.fail(stdout);
+  };
+  process.kill((await status()).pid, 'SIGKILL');
+  await until(async () => (await status()).state === 'stopped', { everyMs: 100 });
+
+  await expect(cluster.check()).rejects.toThrow('etcd2 has exited');
+  await expect(cluster.close()).rejects.toThrow(/etcd2 terminated by SIGKILL.*\[crash\]/);
+});
+
+it('a session sends new items beside warnings, and fails its close', async () => {
+  const requests = [
+    { command: 'start', members: 1, failOnWarnings: true },
+    { command: 'fault', fault: 'restart etcd1' },
+    { command: 'heal', id: 'f1' },
+    { command: 'close' },
+  ];
+  const input = requests.map((request) => JSON.stringify(request)).join('\n');
+  const { stdout } = await execa(bin, ['session'], { input, cwd: newFolder(), reject: false });
+  expect(stdout.split('\n').map((line) => JSON.parse(line))).toMatchObject([
+    { ok: true, warnings: [] },
+    { ok: true, warnings: [], qualifiers: [{ level: 'hint', code: 'recovery' }] },
+    { ok: true, warnings: [], qualifiers: [{ level: 'warning', code: 'fault-already-over' }] },
+    { ok: false, warnings: [], code: 'inconclusive' },
+  ]);
+});
+
+it('a scenario whose command outlasts its fault is inconclusive, and says what it has checked', async () => {
+  const cwd = newFolder();
+  const steps =
+    '[{ etcdctl: get missing }, { fault: pause etcd1, for: 5s }, { run: etcdctl --dial-timeout 1m --command-timeout 1m put a 1 }]';
+  writeFileSync(join(cwd, 's.yaml'), `cluster: { members: 1 }\nsteps: ${steps}\n`);
+  const args = ['chaos', 'run', 's.yaml', '--fail-on-warnings', '--report', 'evidence'];
+  const { stdout, exitCode } = await execa(bin, args, { cwd, reject: false });
+  expect(exitCode, stdout).toBe(3);
+  expect(stdout).toMatch(/get missing: found no key.*clusterctl's own load.*Cause: warning outlasted-fault/s);
+  expect(readFileSync(join(cwd, 'evidence/summary.md'), 'utf8')).toContain('**Warning:** s.yaml:2: the command began');
+});
