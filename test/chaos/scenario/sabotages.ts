@@ -64,6 +64,8 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'file.run': test('e2e/chaos/verdicts.slow', 'has time to crash after the last heal'),
   'file.load': test('chaos/runner/loads/history-coverage', 'finds what is missing if a load %s'),
   'file.awaitCalls': test(real, 'steps that pass without their cause get a warning in the run and its reports'),
+  'file.failOnWarnings': test('chaos/runner/qualified', 'a pass with %s'),
+  'file.acceptWarnings': test('chaos/runner/qualified', 'a pass with %s'),
   'file.awaitEtcd': test(
     'chaos/runner/usage/etcd-waits',
     'delays the first fault for a bounded time while the use has %j',

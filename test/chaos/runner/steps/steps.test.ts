@@ -201,6 +201,7 @@ describe('an etcdctl step', () => {
     const context = {
       clock: historyClock,
       interrupted: never,
+      faults: { timeline: { records: [] } },
       members: new Map(['http://a:1', 'http://b:2'].map((url) => [url, plainEndpoint(url)])),
       start: (_command: string, _name: string, env: EnvironmentVariables) => {
         started.push(env);
