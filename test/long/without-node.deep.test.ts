@@ -127,7 +127,7 @@ END
       const output = await shell(`
         cd "$CLONE/sdk/go"
         PATH=$ARCHIVE:$PATH go test -race -parallel 8`);
-      expect(output).toMatch(/^PASS\n/);
+      expect(output).toMatch(/^PASS$/m);
     });
 
     it('leaves no process when a test is killed during a call', () => {
