@@ -8,6 +8,7 @@ import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { launch } from '../base/launch/handover.ts';
 import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Platform } from '../base/system/platform.ts';
 import type { FaultController } from '../faults/control/controller.ts';
@@ -266,7 +267,9 @@ export class Run {
   async watchDevelopment(reaction: 'warn' | 'refuse', env: EnvironmentVariables | null): Promise<void> {
     const { sharing } = this.#resources;
     await sharing.advise(env);
-    await this.calls.begin((text) => (reaction === 'warn' ? sharing.warnOnce(text) : this.#refuse(text)));
+    await this.calls.begin((text) =>
+      reaction === 'warn' ? sharing.reportOnce(qualifier('reaches-development', text)) : this.#refuse(text),
+    );
   }
 
   get groups(): Groups {

@@ -27,7 +27,7 @@ const effective: Readonly<Record<string, string>> = {
   start: `${run} ${remote} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach with-deps`,
   'start --detach': `${run} ${remote} ${json} rpc-port exit-on-stop exit-code deadline detach with-deps`,
   stop: `${target} ${json}`,
-  'test % true': `${run} deadline keep fsync`,
+  'test % true': `${run} deadline keep fsync fail-on-warnings accept-warnings`,
   'restart web': `${target} ${json} rolling tty deadline`,
   'restart --rolling': `${target} ${json} rolling tty deadline`,
   'scale web=2': `${target} ${json}`,
@@ -48,8 +48,8 @@ const effective: Readonly<Record<string, string>> = {
   dashboard: `${target} color`,
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
-  'chaos run': `${json} ${remote} seed repeat until-fail fail-fast linger discard-data etcd etcd-version recovery members procfile formation report junit color`,
-  'chaos explore': `${json} ${remote} action prepare may-lose may-repeat may-remain comes-later require accept races for out max-findings jobs shard plan seed etcd etcd-version recovery members procfile formation report junit color`,
+  'chaos run': `${json} ${remote} seed repeat until-fail fail-fast linger discard-data fail-on-warnings accept-warnings etcd etcd-version recovery members procfile formation report junit color`,
+  'chaos explore': `${json} ${remote} action prepare may-lose may-repeat may-remain comes-later require accept races for out max-findings jobs shard plan seed fail-on-warnings accept-warnings etcd etcd-version recovery members procfile formation report junit color`,
   'chaos init': `${json} from action prepare may-lose may-repeat may-remain comes-later require accept procfile`,
   'chaos lint': `${json} ${remote} etcd etcd-version recovery members procfile formation`,
   'chaos record': `${target} ${json}`,
@@ -72,7 +72,17 @@ const effective: Readonly<Record<string, string>> = {
 
 /** Returns a word that sets the flag to a value that it accepts. */
 function example(name: string, { value, parse, default: initial }: Flag<unknown>): string {
-  const texts = [...(value.type === 'words' ? value.words : []), 'true', '3', '3s', '1M', 'web=2', '2/5', 'lost'];
+  const texts = [
+    ...(value.type === 'words' ? value.words : []),
+    'true',
+    '3',
+    '3s',
+    '1M',
+    'web=2',
+    '2/5',
+    'lost',
+    'crash',
+  ];
   return `--${name}=${texts.find((text) => parse(text, initial).ok)}`;
 }
 

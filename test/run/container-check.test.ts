@@ -65,7 +65,7 @@ function testBeside(all: readonly Described[], development: readonly Development
     procfile: join(root, 'Procfile'),
     stateDir,
     development: async () => development,
-    warn: (text) => warnings.push(text),
+    report: ({ text }) => warnings.push(text),
   });
   const request = (verb: string, described: Described, shareData = false): Promise<string | null> => {
     const container = parseContainer(engineJson(described).inspected);

@@ -152,11 +152,11 @@ describe.each<[string, () => RunOptions]>([
       expect(printed).toBe('');
     });
 
-    it('runs twice on a fixture, and warns once', async () => {
-      expect(await openTest()).not.toBeNull();
-      expect(printed).toMatch(/^warning: db: its \w+ folder .* already has data/);
-      expect(await openTest()).not.toBeNull();
-      expect(printed).toBe('');
+    it('runs twice on a fixture, and warns each run, because each is judged', async () => {
+      for (const run of ['first', 'second']) {
+        expect(await openTest(), run).not.toBeNull();
+        expect(printed, run).toMatch(/^warning: db: its \w+ folder .* already has data[^\n]*\n$/);
+      }
     });
   });
 
@@ -351,7 +351,7 @@ describe('port 2379', () => {
 
   it("gives cluster.env the shim's PATH only while another server has it", () => {
     const envWith = (isTaken: boolean) =>
-      callerEnv(specs(member), { options: defaultOptions }, { etcdctl: facts(isTaken), warnOnce() {}, hintOnce() {} });
+      callerEnv(specs(member), { options: defaultOptions }, { etcdctl: facts(isTaken), reportOnce() {} });
     expect(envWith(false)).not.toHaveProperty('PATH');
     expect(reached(envWith(true))).toBe(url);
   });

@@ -1,5 +1,6 @@
 /** The result of a scenario. Reports are made from it, and `result.json` contains it. */
 
+import type { Qualifier } from '../../base/qualifier.ts';
 import type { Platform } from '../../base/system/platform.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';
 import { type Count, type Coverage, countsText } from '../history/coverage.ts';
@@ -62,7 +63,9 @@ export interface ScenarioResult {
   readonly forgetfulMembers?: readonly string[];
   /** If it has failed: what was observed of the members, in order. Absent if there are none. */
   readonly memberEvents?: readonly MemberEvent[];
-  /** The warnings of the run. Absent if there were none. */
+  /** What qualifies the outcome. A blocker is also among the checks. Absent if there is nothing. */
+  readonly qualifiers?: readonly Qualifier[];
+  /** The released form of `qualifiers`: the place and the text of each warning. Absent if there are none. */
   readonly warnings?: readonly string[];
   /** Who has called whom. Only a scenario with `fair: true` has it. */
   readonly topology?: ReportedTopology;
@@ -168,6 +171,9 @@ export type CheckKind =
   | 'recovery'
   | 'search'
   | 'trial'
+  // A qualifier that prevents a pass. Its code is the subject.
+  | 'blocker'
+  | 'warning'
   // What is watched throughout a run.
   | 'probe'
   | 'action'
@@ -261,9 +267,37 @@ export interface CheckResult extends CheckDetails {
   readonly outcome: Outcome;
   /** Null if the check has passed. */
   readonly code: CheckCode | null;
+  /** Present if the check has failed. */
+  readonly concerns?: Concern;
   /** What the check has observed. Empty if it has failed, or could not be carried out. */
   readonly coverage: readonly Count[];
   readonly witness: readonly WitnessEntry[];
+}
+
+/** `progress`: something good has not happened in time. `safety`: something bad has happened. */
+export type Concern = 'safety' | 'progress';
+
+/** Any other code concerns safety, so a new code has no excuse until it is listed here. */
+const progressCodes: readonly CheckCode[] = [
+  'hangs',
+  'not-recovered',
+  'outage',
+  'too-slow',
+  'no-leader',
+  'no-failover',
+  'no-progress',
+  'write-gap',
+];
+
+export function concernOf({
+  kind,
+  subject,
+  code,
+}: Pick<CheckReport, 'kind' | 'subject'> & { readonly code: CheckCode }): Concern {
+  if (code !== 'expectation-unmet') return progressCodes.includes(code) ? 'progress' : 'safety';
+  // An expectation is polled until its timeout. But a write that should have been refused was acknowledged for good.
+  const isSide = kind === 'majority' || kind === 'minority';
+  return kind === 'race' || (isSide && subject !== 'accepts') ? 'safety' : 'progress';
 }
 
 /** Returns the detail of a check, followed by its counts. */

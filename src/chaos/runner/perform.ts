@@ -1,8 +1,8 @@
 /** Performs a scenario on a run that is open: starts everything, carries out the steps, heals, and judges. */
 
 import { join } from 'node:path';
-import { warning } from '../../base/notice.ts';
 import type { Clock } from '../../base/ports.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { EtcdUse } from '../../faults/model/etcd-use.ts';
 import { meshOf, namesOf } from '../../faults/model/link-resolver.ts';
@@ -34,6 +34,7 @@ import { Failovers } from './clusters/failovers.ts';
 import { ForgetfulMembers } from './clusters/forgetful-members.ts';
 import { MemberEvents } from './clusters/member-events.ts';
 import { MemberSteps } from './clusters/member-steps.ts';
+import { excuseMissedProgress } from './context/missed-progress.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes } from './crashes/crashes.ts';
 import { FaultWatch } from './faults/fault-watch.ts';
@@ -172,7 +173,10 @@ class ScenarioRun {
       scenario: request.scenario,
       failsFast: request.failsFast ?? false,
       calls: run.calls,
-      warn: (text, line) => request.report(warning(text, line === undefined ? null : `${request.file}:${line}`)),
+      qualify(code, text, line) {
+        const place = line === undefined ? null : line === 0 ? request.file : `${request.file}:${line}`;
+        request.report(qualifier(code, text, place));
+      },
     });
     this.#load = new ScenarioLoad(request, this.#context);
     this.#untilStarted = callWaiter(request.scenario, this.#context);
@@ -300,19 +304,23 @@ class ScenarioRun {
     await this.#run.calls.look();
     const hit = this.#context.faults.timeline.records.flatMap(({ fault }) => fault.targets);
     if (this.#run.refusal !== null) return this.#check(inconclusive('run', 'the test was refused'));
-    for (const message of this.#run.calls.addressedAmong(hit)) this.#request.report(warning(message));
+    for (const message of this.#run.calls.addressedAmong(hit))
+      this.#request.report(qualifier('reaches-development', message));
     // A fault may have been effective before a connection escaped it.
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;
     if (missed !== null) this.#check(inconclusive('run', missed));
     // A `fault` step without an effect is inconclusive, but a command's `clusterctl fault` succeeds.
     const hasCommands = this.#request.drive === undefined && this.#steps.results.some(({ action }) => action === 'run');
     const ineffective = hasCommands ? ineffectiveWarnings(this.#context.faults.withoutEffect) : [];
-    if (this.#outcome === 'passed')
-      for (const message of [...idleCuts, ...ineffective]) this.#request.report(warning(message));
+    if (this.#outcome === 'passed') {
+      for (const text of idleCuts) this.#context.qualify('idle-cut', text);
+      for (const text of ineffective) this.#context.qualify('no-effect', text);
+    }
     if (this.#context.faults.periods.length === 0)
-      for (const message of unusedFolderWarnings(this.#run, this.#stateDir)) this.#request.report(warning(message));
+      for (const text of unusedFolderWarnings(this.#run, this.#stateDir)) this.#context.qualify('unused-folder', text);
+    for (const text of this.#run.remote?.faults.returns ?? []) this.#context.qualify('member-returned', text, 0);
     const { note } = this.#run.faults;
-    if (note !== null) this.#request.report(warning(note));
+    if (note !== null) this.#context.qualify('recovery', note);
   }
 
   async #runSteps(): Promise<void> {
@@ -355,15 +363,17 @@ class ScenarioRun {
     if (failure.kind === 'start' && !this.#startup.wasInterrupted) failure = await this.#judgeFailedStart(failure);
     if (this.isAbandoned) return false;
     if (this.#startup.wasInterrupted)
-      failure = this.#context.stalls.excuse<CheckReport>({
-        kind: 'recovery',
-        outcome: 'failed',
-        code: 'not-recovered',
-        detail: failure.detail,
-        when: { fromMs: this.#startMs, toMs: this.#context.clock.monotonicMs() },
-      });
-    if (failure.kind === 'election' || failure.kind === 'recovery')
-      failure = this.#context.faults.timeline.excuseMissedProgress(failure);
+      failure = excuseMissedProgress<CheckReport>(
+        {
+          kind: 'recovery',
+          outcome: 'failed',
+          code: 'not-recovered',
+          detail: failure.detail,
+          when: { fromMs: this.#startMs, toMs: this.#context.clock.monotonicMs() },
+        },
+        this.#context,
+      );
+    failure = excuseMissedProgress(failure, this.#context, { stage: 'inTheEnd' });
     if (failure.kind !== 'start') for (const crash of await this.#crashes.checks()) this.#check(crash);
     // A crash of the application already explains why it is not ready.
     if (!this.#checks.some(({ kind }) => kind === failure.kind)) this.#check(failure);
@@ -389,7 +399,7 @@ class ScenarioRun {
     if (assertions.tally.culprits.length > 0) return start;
 
     this.isAbandoned = true;
-    this.#context.warn(this.#attempts.retry({ cluster, report, hasTraffic }));
+    this.#context.qualify('start-repeated', this.#attempts.retry({ cluster, report, hasTraffic }));
     return report;
   }
 
@@ -505,7 +515,8 @@ class ScenarioRun {
     const hasViolation = this.#request.failsFast === true && this.#actions.hasEnded;
     const reports: CheckReport[] = [];
     for (const check of this.#checkList.filter(({ afterViolation }) => !hasViolation || afterViolation !== undefined))
-      for await (const report of (await check.judge?.({ reports, hasFailed: this.#outcome === 'failed' })) ?? []) {
+      for await (const found of (await check.judge?.({ reports, hasFailed: this.#outcome === 'failed' })) ?? []) {
+        const report = excuseMissedProgress(found, this.#context, { stage: 'inTheEnd' });
         if (hasViolation && check.afterViolation === 'failures' && report.outcome !== 'failed') continue;
         reports.push(report);
         this.#check(report);

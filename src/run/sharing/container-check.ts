@@ -1,7 +1,9 @@
 /** Decides on each request of a test's clients about a container, while the request is held. */
+
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isWithin } from '../../base/paths.ts';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { isAlive, type ListedContainer, type Mount } from '../../supervisor/containers/container.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
@@ -16,7 +18,7 @@ export interface ContainerSurroundings {
   readonly stateDir: string;
   /** Resolves to the runs of `start` as they are now. */
   development(): Promise<readonly DevelopmentRun[]>;
-  warn(text: string): void;
+  report(item: Qualifier): void;
 }
 
 export class ContainerCheck {
@@ -45,7 +47,7 @@ export class ContainerCheck {
     if (isAlive(container)) {
       const unknown = unknownHoldingsText(runs);
       if (unknown !== null) return takeoverRefusal(spec.entry, name, `which may be that of development; ${unknown}`);
-      this.#around.warn(takeoverWarning(spec.entry, name));
+      this.#around.report(qualifier('taken-over', takeoverWarning(spec.entry, name)));
       this.#own.add(id);
       this.#takenOver.add(id).add(composeService ?? id);
       return null;

@@ -11,6 +11,7 @@
  */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { warning } from '../../base/notice.ts';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { answers } from '../../base/system/bind.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
@@ -26,9 +27,6 @@ import { defaultPortHint } from './rules.ts';
 import { defaultPort, type EtcdctlFacts, ofLaterClusters } from './run-addresses.ts';
 import type { TestSurroundings } from './test-env.ts';
 
-/** The warnings and hints of this process. `--repeat` and further scenarios would repeat them. */
-const reported = new Set<string>();
-
 export class SharingCheck implements TestSurroundings {
   /** Gets the reason if a process that has already started turns out to use what is not the test's. */
   onRefused: (reason: string) => void = () => {};
@@ -39,13 +37,14 @@ export class SharingCheck implements TestSurroundings {
   readonly #containers: ContainerCheck;
   /** The refusals of processes without autostart, by name. They count once the process starts. */
   readonly #postponed = new Map<string, string>();
+  readonly #reported = new Set<string>();
   #isDefaultPortTaken: boolean | null = null;
   #ofLaterClusters: readonly string[] = [];
 
   /** `requestFolder` is a private folder of the run. Without one, calls of etcd are not observed. */
   constructor(options: RunOptions, requestFolder: string | null, report: Report) {
     const procfile = options.members === null ? procfileLocation(options) : null;
-    const warnOnce = (text: string): void => this.warnOnce(text);
+    const warnOnce = (text: string): void => this.reportOnce(warning(text));
     this.#isTest = options.isIsolated;
     this.#report = report;
     this.copies = new DevelopmentCopies(procfile);
@@ -54,7 +53,7 @@ export class SharingCheck implements TestSurroundings {
       procfile,
       stateDir: stateDirOf(options),
       development: () => askDevelopment(procfile),
-      warn: warnOnce,
+      report: (item) => this.reportOnce(item),
     });
   }
 
@@ -117,22 +116,18 @@ export class SharingCheck implements TestSurroundings {
 
   /** Call this before a command or a scenario begins. `env` is its environment; null leaves out the hint about etcdctl. */
   async advise(env: EnvironmentVariables | null): Promise<void> {
-    if (this.#isDefaultPortTaken === true && env !== null && !env['ETCDCTL_ENDPOINTS']) this.hintOnce(defaultPortHint);
+    if (this.#isDefaultPortTaken === true && env !== null && !env['ETCDCTL_ENDPOINTS'])
+      this.reportOnce(qualifier('default-port', defaultPortHint));
     const silent = (await this.copies.runs).filter(({ holdings }) => holdings === 'silent');
     const unknown = unknownHoldingsText(silent);
-    if (unknown !== null) this.warnOnce(`the test may reach development servers; ${unknown}`);
+    if (unknown !== null)
+      this.reportOnce(qualifier('reaches-development', `the test may reach development servers; ${unknown}`));
   }
 
-  /** Reports a warning, unless a run of this process has reported it before. */
-  warnOnce(text: string): void {
-    if (!reported.has(text)) this.#report(warning(text));
-    reported.add(text);
-  }
-
-  /** The same for advice, which does not put a pass in doubt. */
-  hintOnce(text: string): void {
-    if (!reported.has(text)) this.#report(`hint: ${text}`);
-    reported.add(text);
+  /** Reports a warning or a hint, unless this run has reported it before. */
+  reportOnce(item: Qualifier): void {
+    if (!this.#reported.has(item.text)) this.#report(item);
+    this.#reported.add(item.text);
   }
 
   close(): void {

@@ -1,5 +1,8 @@
 /** Gives the processes and commands of a test the variables that lead `etcdctl` and `clusterctl` to that test. */
+
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { warning } from '../../base/notice.ts';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import { testEndpointsVariable } from '../../etcd/member-endpoint.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
@@ -15,8 +18,7 @@ import { testFlagsEnv } from './test-flags.ts';
 /** What the variables of a test depend on, besides its processes. */
 export interface TestSurroundings {
   readonly etcdctl: EtcdctlFacts;
-  warnOnce(text: string): void;
-  hintOnce(text: string): void;
+  reportOnce(item: Qualifier): void;
 }
 
 /** Returns the environment of a command beside the processes, such as a step or the command of `test`. */
@@ -77,9 +79,11 @@ export function withTestEnv(
     !isOwn(endpointsVariable) &&
     !areAllAmong(told, addressesOf(all, {}, around.etcdctl));
   if (isBypassed && process.endpoint === null)
-    around.warnOnce(
-      `an env file sets ${endpointsVariable}, so processes that read it bypass the test's cluster: ` +
-        'remove it there, or move it into the setting env of the entries that need it',
+    around.reportOnce(
+      warning(
+        `an env file sets ${endpointsVariable}, so processes that read it bypass the test's cluster: ` +
+          'remove it there, or move it into the setting env of the entries that need it',
+      ),
     );
 
   // The ready check of a member asks that member.
@@ -92,8 +96,8 @@ export function withTestEnv(
     isOwn,
   );
   if (members !== '' && added['PATH'] === undefined)
-    around.warnOnce(
-      "a plain etcdctl does not reach the test's cluster: set TMPDIR to a folder from which programs may run",
+    around.reportOnce(
+      warning("a plain etcdctl does not reach the test's cluster: set TMPDIR to a folder from which programs may run"),
     );
 
   const env = { ...process.env, ...testFlagsEnv(options), ...added };
@@ -140,9 +144,12 @@ function announcedEndpointsEnv(
   const added = endpointsEnv(env, endpoints, addressesOf(all, env, around.etcdctl));
   const inherited = env['ETCDCTL_ENDPOINTS'];
   if (inherited && added['ETCDCTL_ENDPOINTS'] !== inherited && inherited !== env[testEndpointsVariable])
-    around.hintOnce(
-      `ETCDCTL_ENDPOINTS=${inherited.split(',').map((url) => shownUrl(url))} is not an address of the test, so the test's endpoints replace it: ` +
-        'if an entry listens there, give it the setting port',
+    around.reportOnce(
+      qualifier(
+        'replaced-endpoints',
+        `ETCDCTL_ENDPOINTS=${inherited.split(',').map((url) => shownUrl(url))} is not an address of the test, so the test's endpoints replace it: ` +
+          'if an entry listens there, give it the setting port',
+      ),
     );
   return added;
 }

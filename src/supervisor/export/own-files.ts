@@ -4,7 +4,7 @@
  * A copy has the signature too, so the signature is followed by a digest of the file's name. `app-tls.yaml`, copied from
  * `app-etcd.yaml`, then has the digest of the wrong name. The name itself may contain `--`, which ends an XML comment.
  */
-import { createHash } from 'node:crypto';
+import { crc32 } from '../../base/crc32.ts';
 import type { ExportFile } from './application.ts';
 
 const nameMark = /^ File ([\da-f]{8})\./;
@@ -55,5 +55,5 @@ export function isNamedByExport(format: string, { name, text }: ExportFile, sign
 }
 
 function digestOf(name: string): string {
-  return createHash('sha256').update(name).digest('hex').slice(0, 8);
+  return crc32(name).toString(16).padStart(8, '0');
 }

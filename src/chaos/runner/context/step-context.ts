@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Scope } from '../../../base/expand.ts';
 import type { Clock } from '../../../base/ports.ts';
+import type { QualifierCode } from '../../../base/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { ShellPlace } from '../../../base/shell.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
@@ -51,8 +52,8 @@ export interface StepContextOptions {
   readonly failsFast?: boolean;
   /** Keeps checks from the servers of development. Without it, all checks are attempted. */
   readonly calls?: CallWatch;
-  /** Shows a warning at once. `line` is that of its cause in the scenario. */
-  readonly warn?: (text: string, line?: number) => void;
+  /** Adds a qualifier to the run, and shows it at once. `line` is that of its cause in the scenario, or 0 for all steps. */
+  readonly qualify?: (code: QualifierCode, text: string, line?: number) => void;
 }
 
 export class StepContext {
@@ -77,6 +78,7 @@ export class StepContext {
   actionVariables: Readonly<Record<string, string>> = {};
   readonly #violated = new AbortController();
   readonly #options: StepContextOptions;
+  readonly #qualified = new Set<string>();
   readonly #programs = new Set<Program>();
   /** How many programs of each name there have been. */
   readonly #started = new Map<string, number>();
@@ -93,7 +95,7 @@ export class StepContext {
       options.scenario.cluster.readyWithinMs,
       this.interrupted,
       this.clock,
-      (text) => this.warn(text),
+      (text) => this.qualify('slow-start', text),
     );
     this.isFair = options.scenario.isFair;
     this.awaitsEtcd = options.scenario.awaitEtcd !== undefined;
@@ -107,8 +109,11 @@ export class StepContext {
     return this.#options.failsFast === true;
   }
 
-  warn(text: string, line?: number): void {
-    this.#options.warn?.(text, line);
+  /** The same code, text and line count once, as in a repeated step. */
+  qualify(code: QualifierCode, text: string, line?: number): void {
+    const key = JSON.stringify([code, text, line]);
+    if (!this.#qualified.has(key)) this.#options.qualify?.(code, text, line);
+    this.#qualified.add(key);
   }
 
   /** Returns false, and ends the run, if an expanded check names a server of development. `name` says whose check it is. */

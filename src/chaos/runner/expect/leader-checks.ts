@@ -11,19 +11,19 @@ import { type CheckReport, moment, type Span } from '../../result/result.ts';
 import type { Expectations, LeaderlessLimit } from '../../scenario/scenario.ts';
 import type { Check } from '../check.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
-import type { Stalls } from '../context/stalls.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
-import type { FaultTimeline } from '../faults/timeline.ts';
+import { type ObservedRun, topologyOf } from '../faults/observed-run.ts';
+import { type Gap, gapEndedByHeal } from '../faults/under-fault.ts';
 import { inconclusive } from '../judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
 
-type LeaderContext = Pick<StepContext, 'clock' | 'stalls' | 'faults'> & {
-  readonly run: { readonly observer: Observer; readonly participants: readonly Participant[] };
+type LeaderContext = Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'qualify'> & {
+  readonly run: ObservedRun & { readonly observer: Observer };
 };
 
 export class LeaderChecks implements Check {
-  readonly #stalls: Stalls;
-  readonly #faults: FaultTimeline;
+  readonly #context: LeaderContext;
   readonly #participants: readonly Participant[];
   readonly #observer: Observer;
   readonly #expect: Pick<Expectations, 'leaderless' | 'oneLeader'>;
@@ -35,16 +35,12 @@ export class LeaderChecks implements Check {
   readonly #impact: FaultImpact;
 
   /** Create it before the processes start. */
-  constructor(
-    expect: Pick<Expectations, 'leaderless' | 'oneLeader'>,
-    { run: { observer, participants }, clock, stalls, faults }: LeaderContext,
-    impact: FaultImpact,
-  ) {
-    this.#stalls = stalls;
-    this.#faults = faults.timeline;
+  constructor(expect: Pick<Expectations, 'leaderless' | 'oneLeader'>, context: LeaderContext, impact: FaultImpact) {
+    const { observer, participants } = context.run;
+    this.#context = context;
     this.#participants = participants;
     this.#impact = impact;
-    this.#clock = clock;
+    this.#clock = context.clock;
     this.#observer = observer;
     this.#expect = expect;
     this.#leave = [
@@ -109,7 +105,7 @@ export class LeaderChecks implements Check {
   }
 
   #leaderless({ cluster, limitMs }: LeaderlessLimit): CheckReport {
-    const stalls = this.#stalls;
+    const { stalls } = this.#context;
     const ids = this.#members(cluster).flatMap(({ member }) => member.clusterId ?? []);
     const hasLed = (id: string) => this.#timeline.periods.some((period) => period.cluster === id);
     if (ids.length === 0 || !ids.every(hasLed))
@@ -129,6 +125,7 @@ export class LeaderChecks implements Check {
     const excuse = gaps.some(({ excusedMs }) => excusedMs > 0) ? ', not counting the time that faults excuse' : '';
     const detail = `at most ${Math.round(longestMs)} ms without a leader${excuse}`;
     if (longestMs <= limitMs) {
+      for (const { group, when } of gaps) this.#warnIfEndedByHeal({ check: 'leaderless', groups: [group], ...when });
       const seen = this.#timeline.periods.filter((period) => ids.includes(period.cluster)).length;
       const coverage = [{ what: 'leaders', phase: 'run', required: 1, seen, advice: 'add wait: leader' }] as const;
       return { kind: 'leaderless', outcome: 'passed', detail, coverage };
@@ -136,23 +133,32 @@ export class LeaderChecks implements Check {
     const tooLong = gaps.filter(({ countedMs }) => countedMs > limitMs);
     const { when, excusedMs = 0 } =
       tooLong.find((gap) => !stalls.explain(gap.when, limitMs + gap.excusedMs)) ?? tooLong[0] ?? {};
-    const missed = stalls.excuse<CheckReport>(
+    return excuseMissedProgress<CheckReport>(
       { kind: 'leaderless', outcome: 'failed', code: 'no-leader', detail: `${detail}, more than ${limitMs} ms`, when },
-      limitMs + excusedMs,
+      this.#context,
+      { limitMs: limitMs + excusedMs },
     );
-    return this.#faults.excuseMissedProgress(missed);
+  }
+
+  #warnIfEndedByHeal(gap: Gap): void {
+    const { faults, run } = this.#context;
+    const warning = gapEndedByHeal(gap, faults.timeline.records, topologyOf(run));
+    if (warning !== null) this.#context.qualify(warning.code, warning.text, 0);
   }
 
   /** Returns the times without a leader, on the clock of the run. */
-  #gaps(
-    cluster: string | null,
-  ): readonly { readonly when: Span; readonly countedMs: number; readonly excusedMs: number }[] {
+  #gaps(cluster: string | null): readonly {
+    readonly group: string;
+    readonly when: Span;
+    readonly countedMs: number;
+    readonly excusedMs: number;
+  }[] {
     const names = new Map(this.#members(cluster).map((one) => [one.member.clusterId ?? '', clusterNameOf(one)]));
     return [...names].flatMap(([id, name]) =>
       this.#timeline.leaderless(this.#clock.now(), [id]).map(({ fromMs, toMs }) => {
         const when = { fromMs: fromUnixMs(fromMs, this.#clock), toMs: fromUnixMs(toMs, this.#clock) };
         const excusedMs = this.#impact.leaderlessMs(name, when);
-        return { when, excusedMs, countedMs: toMs - fromMs - excusedMs };
+        return { group: name, when, excusedMs, countedMs: toMs - fromMs - excusedMs };
       }),
     );
   }

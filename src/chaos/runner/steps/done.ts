@@ -1,6 +1,9 @@
 /** The result of one step, before it has its place among the results of the scenario. */
+
 import { invariant } from '../../../base/assert.ts';
+import type { Qualifier } from '../../../base/qualifier.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { judge } from '../judge.ts';
 
@@ -18,13 +21,13 @@ export interface Done extends Verdict {
   /** When the last of them was injected. */
   readonly injectedMs?: number;
   /** Why the step may have done less than it says. The run reports it with the step's line. */
-  readonly warning?: string;
+  readonly warning?: Qualifier;
 }
 
 /** Returns the result of a step that has run out of time. */
-export function late({ stalls, clock, faults }: StepContext, startMs: number, detail: string): Done {
-  const when = { fromMs: startMs, toMs: clock.monotonicMs() };
-  return faults.timeline.excuseUnverifiedCut(stalls.excuse<Done>({ outcome: 'failed', detail, when }));
+export function late(context: StepContext, startMs: number, detail: string): Done {
+  const when = { fromMs: startMs, toMs: context.clock.monotonicMs() };
+  return excuseMissedProgress<Done>({ outcome: 'failed', detail, when }, context);
 }
 
 /** Joins the results of one fault on each member of a name. */

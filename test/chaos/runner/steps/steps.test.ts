@@ -121,7 +121,7 @@ it.each(['kill', 'restart'])(
       clock,
       interrupted: never,
       untilBaseline: async () => {},
-      warn: (text: string) => warnings.push(text),
+      qualify: (_code: string, text: string) => warnings.push(text),
       run: { everybody: [], faults: { faults: () => [], execute } },
       faults: { healed: (id: string) => (id === 'pause' ? first.promise : new Promise(() => {})) },
     } as unknown as StepContext;
@@ -201,6 +201,7 @@ describe('an etcdctl step', () => {
     const context = {
       clock: historyClock,
       interrupted: never,
+      faults: { timeline: { records: [] } },
       members: new Map(['http://a:1', 'http://b:2'].map((url) => [url, plainEndpoint(url)])),
       start: (_command: string, _name: string, env: EnvironmentVariables) => {
         started.push(env);
