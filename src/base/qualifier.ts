@@ -56,6 +56,7 @@ const table = {
   'slow-start': { level: 'hint', isInWarnings: true },
   'start-repeated': { level: 'hint', isInWarnings: true },
   'removal-panic': { level: 'hint', isInWarnings: true },
+  'interrupted-connect': { level: 'hint', isInWarnings: true },
   cleanup: { level: 'hint', isInWarnings: true },
   'no-effect-yet': { level: 'hint' },
   untested: { level: 'hint' },

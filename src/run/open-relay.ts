@@ -1,6 +1,5 @@
 /** Opens the relay of a run, chooses how connections get into it, and tells the user which way that is. */
 
-import { warning } from '../base/notice.ts';
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Feature } from '../base/system/platform.ts';
@@ -49,7 +48,8 @@ export async function openRelay(proxy: ProxyThread, report: Report): Promise<Res
   const socket = await proxy.ask('openTap');
   if (!socket.ok) return fail(`cannot open the tap: ${socket.error}`);
   report('links: the tap sends TCP connections between the processes through the relay');
-  if (!library.ok) report(warning(`links: signals can interrupt connect() under the tap: ${library.error}`));
+  if (!library.ok)
+    report(qualifier('interrupted-connect', `links: signals can interrupt connect() under the tap: ${library.error}`));
   const tap = [launcher.value.path, socket.value, library.ok ? library.value.path : ''];
   return ok({ relay: new Relay(proxy, tap, whyNoDrop), features, close });
 }

@@ -13,7 +13,7 @@ import { Crashes, type WatchedRun } from './crashes/crashes.ts';
 import { FaultWatch } from './faults/fault-watch.ts';
 import { type ObservedRun, topologyOf } from './faults/observed-run.ts';
 import type { FaultRecord } from './faults/timeline.ts';
-import { gapEndedByHeal, lateSuccess, type Success, uncheckedCluster } from './faults/under-fault.ts';
+import { gapEndedByHeal, isLasting, lateSuccess, type Success, uncheckedCluster } from './faults/under-fault.ts';
 import { ClientCuts, type RelayedRun } from './usage/client-cuts.ts';
 import { pause } from './waits.ts';
 
@@ -82,7 +82,7 @@ export class TestJudge {
 
   async #judgeEnd(record: FaultRecord): Promise<readonly Qualifier[]> {
     const { fault } = record;
-    if (fault.links.length === 0) return [];
+    if (fault.links.length === 0 || !isLasting(record)) return [];
     const idleCuts = await this.#cuts.judge(record);
     const seen = new AbortController();
     const late = pause(effectDelayMs, AbortSignal.any([seen.signal, this.#closed.signal]), this.#clock).then(

@@ -112,7 +112,8 @@ function isMeantToStop({ fault }: FaultRecord): boolean {
   return fault.share === 'all' || fault.share === 'majority';
 }
 
-function isLasting({ fault }: FaultRecord): boolean {
+/** False for a fault that is over when its command returns, such as `restart` or `elect`. */
+export function isLasting({ fault }: FaultRecord): boolean {
   const injection = injectionOf(fault);
   return injection !== null && kindOf(injection).lasts === true;
 }
