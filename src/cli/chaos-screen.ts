@@ -115,9 +115,9 @@ export class ChaosScreen {
     for (const text of notes) this.#print(`    ${oneLine(text)}`);
   }
 
-  /** Shows a warning about the stack once, because `--repeat` and further scenarios would repeat it. */
+  /** Shows what concerns the stack, and not a step, only once, because `--repeat` and further scenarios would repeat it. */
   report(notice: Redacted<Notice>): void {
-    if (isWarning(notice) && notice.code === 'stack') {
+    if (isWarning(notice) && (notice.code === 'stack' || notice.place === null)) {
       if (this.#stackWarnings.has(noticeText(notice))) return;
       this.#stackWarnings.add(noticeText(notice));
     }

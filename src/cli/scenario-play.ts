@@ -51,16 +51,6 @@ export interface Played {
   readonly type: 'begun' | 'usage' | 'failed' | 'interrupted';
 }
 
-/** The qualifiers without a place that this process has shown. `--repeat` and further scenarios would repeat them. */
-const shown = new Set<string>();
-
-function isNews(notice: Notice): boolean {
-  if (!isWarning(notice) || notice.place !== null) return true;
-  const isNew = !shown.has(notice.text);
-  shown.add(notice.text);
-  return isNew;
-}
-
 export async function play(file: ScenarioFile, options: PlayOptions): Promise<Played> {
   const startMs = clockMs();
   const { keptIn, screen, interrupted } = options;
@@ -76,7 +66,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     if (isWarning(notice)) qualifiers.push(notice);
     hasWarnedOfEnd ||= isWarning(notice) && interrupted.aborted;
     reasons.push(noticeText(notice));
-    if (isNews(notice)) screen.report(redactor.redact(notice));
+    screen.report(redactor.redact(notice));
   };
   try {
     folder = keptIn ?? mkdtempSync(join(tmpdir(), 'clusterctl-chaos-'));
