@@ -40,7 +40,7 @@ export async function openCluster(options: ClusterOptions, show: ShowQualifier):
   warnings.ofUnknown('startCluster()', options, knownOptions);
   try {
     const supervisor = await startWith(options);
-    if (options.procfile !== undefined) warnings.add(supervisor.ready.qualifiers, { isReleased: true });
+    warnings.add(supervisor.ready.qualifiers, { isReleased: options.procfile !== undefined });
     return new RunningCluster(supervisor, warnings);
   } catch (error) {
     warnings.endTest();
