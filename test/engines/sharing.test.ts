@@ -72,6 +72,12 @@ it.concurrent("each entry point refuses development's Compose service, also with
   await project.expectRefusal(takeover, entryPoints);
 });
 
+it.concurrent('a detached `up` of the service of development is refused before a trap removes it', async (test) => {
+  const Procfile = 'cache: trap "docker compose down -v" EXIT TERM; docker compose up -d && docker compose logs -f';
+  const project = await develop(test, { ...fixed, Procfile });
+  await project.expectRefusal(takeover);
+});
+
 it.concurrent('Compose does not replace the container of development, and leaves no successor', async (test) => {
   const services = { cache: { ...cache, ports: ['127.0.0.1:$PORT:6379'] } };
   const project = await develop(test, {

@@ -516,6 +516,8 @@ class ScenarioRun {
     const reports: CheckReport[] = [];
     for (const check of this.#checkList.filter(({ afterViolation }) => !hasViolation || afterViolation !== undefined))
       for await (const found of (await check.judge?.({ reports, hasFailed: this.#outcome === 'failed' })) ?? []) {
+        // A refusal has stopped the cluster, so no further check can be judged.
+        if (this.#run.refusal !== null) return;
         const report = excuseMissedProgress(found, this.#context, { stage: 'inTheEnd' });
         if (hasViolation && check.afterViolation === 'failures' && report.outcome !== 'failed') continue;
         reports.push(report);

@@ -63,7 +63,7 @@ function remedy({ spec }: CopyPort): string {
 /** `holder` says who runs the same command, as a clause. */
 export function stopRefusal(entry: string, holder: string): string {
   return [
-    `${entry}: its stop command would stop the development server, because ${holder}`,
+    `${entry}: its stop command may stop the development server, because ${holder}`,
     '  Stop development first, or pass $PORT or $CLUSTERCTL_STATE_DIR to the stop command, so that it ends only the server of its own run.',
   ].join('\n');
 }

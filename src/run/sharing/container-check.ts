@@ -44,6 +44,7 @@ export class ContainerCheck {
     if (holder !== null)
       return takeoverRefusal(spec.entry, name, `which ${holder.name} of clusterctl start (process ${holder.pid}) uses`);
 
+    if (verb === 'use') return null;
     if (isAlive(container)) {
       const unknown = unknownHoldingsText(runs);
       if (unknown !== null) return takeoverRefusal(spec.entry, name, `which may be that of development; ${unknown}`);

@@ -15,6 +15,7 @@ import type { DockerEngine } from './docker-engine.ts';
 import type { Exchange } from './engine-socket.ts';
 import { createdId, InterruptedCreations } from './interrupted-creations.ts';
 import { Ownership } from './ownership.ts';
+import { namedByCompose } from './started-containers.ts';
 import { defaultStopTimeoutMs, type StopTimeout, StopTimeouts } from './stop-timeouts.ts';
 
 /** How long the engine may take to remove a container after its exit. Until then, its name is taken. */
@@ -41,7 +42,7 @@ export interface GracefulStop extends Grace {
 
 /** A client's request about one container. */
 export interface ContainerRequest {
-  /** The last part of the request's path, such as `start`, or `remove` for DELETE. */
+  /** The last part of the request's path, such as `start`; `remove` for DELETE; `use` if `compose up` finds it running. */
   readonly verb: string;
   /** The container at the time of the request. */
   readonly container: Container;
@@ -121,6 +122,20 @@ export class OwnedContainers {
     const admitted = this.#admit(reference, verb, exchange);
     this.#undecided.add(admitted);
     return admitted.finally(() => this.#undecided.delete(admitted));
+  }
+
+  /**
+   * Call this when Compose lists a project. Resolves to false if the request must be dropped: `up --detach` sends no request
+   * about a running container, but its entry would then stand for that container.
+   */
+  async admitsComposeUp(project: string, words: readonly string[]): Promise<boolean> {
+    const listing = words.includes('up') ? await this.engine.list() : null;
+    for (const { id, isAlive } of listing?.ok ? namedByCompose(project, words, listing.value) : []) {
+      const inspected = isAlive && !this.#containers.has(id) ? await this.engine.inspect(id) : null;
+      const container = inspected?.ok ? inspected.value : null;
+      if (container !== null && !(await this.#screen({ verb: 'use', container, engine: this.engine }))) return false;
+    }
+    return true;
   }
 
   async #admit(reference: string, verb: string, exchange: Exchange): Promise<boolean> {

@@ -91,7 +91,11 @@ export class ProcessContainers {
       onRequest: async (exchange) => {
         const owned = this.#owned;
         const project = listedProject(exchange);
-        if (project !== null && this.#composeWords !== null) this.started.addComposeCall(project, this.#composeWords);
+        const words = this.#composeWords;
+        if (project !== null && words !== null) {
+          this.started.addComposeCall(project, words);
+          if ((await owned?.admitsComposeUp(project, words)) === false) return false;
+        }
         await this.#shims.composeTurns.admit(this.#tag, exchange);
         this.#lastActiveMs = performance.now();
         return (await owned?.onRequest(exchange)) ?? false;

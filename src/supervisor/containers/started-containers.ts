@@ -37,19 +37,24 @@ export class StartedContainers {
    */
   among(all: readonly ListedContainer[]): readonly ListedContainer[] {
     const services = new Set<string | null>();
-    for (const [project, calls] of this.#composeCalls) {
-      const known = all.flatMap(({ composeService }) =>
-        composeService?.startsWith(`${project}/`) ? composeService : [],
-      );
-      for (const words of calls.values()) {
-        const named = known.filter((service) => words.includes(service.slice(project.length + 1)));
-        // The container of `compose run --rm` is gone, but its dependencies have had their requests.
-        for (const service of named.length > 0 || words.includes('run') ? named : known) services.add(service);
-      }
-    }
+    for (const [project, calls] of this.#composeCalls)
+      for (const words of calls.values())
+        for (const { composeService } of namedByCompose(project, words, all)) services.add(composeService);
     for (const service of services)
       for (const { composeService, composeDependencies } of all)
         if (composeService === service) for (const dependency of composeDependencies) services.add(dependency);
     return all.filter(({ id, isAlive, composeService }) => this.has(id) || (isAlive && services.has(composeService)));
   }
+}
+
+/** Returns the containers of the services that Compose's arguments name, or all of the project if they name none. */
+export function namedByCompose(
+  project: string,
+  words: readonly string[],
+  all: readonly ListedContainer[],
+): readonly ListedContainer[] {
+  const known = all.filter(({ composeService }) => composeService?.startsWith(`${project}/`));
+  const named = known.filter(({ composeService }) => words.includes(composeService?.slice(project.length + 1) ?? ''));
+  // The container of `compose run --rm` is gone, but its dependencies have had their requests.
+  return named.length > 0 || words.includes('run') ? named : known;
 }

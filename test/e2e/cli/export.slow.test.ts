@@ -339,7 +339,7 @@ it.each(['compose', 'kubernetes'])('export %s keeps the values of all env files 
   write('.env', 'FIRST=hidden\nLONGER=hidden\n');
   write('web.env', 'SECOND=hidden\n');
   write('clusterctl.yaml', 'processes: { web: { envFile: web.env, env: { LONGER: $LONGER-more, OPEN: shown } } }\n');
-  expect(await run('export', engine, 'out', '--image=shop:1')).toMatchObject({ code: 0, stderr: '' });
+  expect(await run('export', engine, 'out', '--image=shop:1', '--app=app')).toMatchObject({ code: 0, stderr: '' });
   const files = readdirSync(join(folder, 'out')).map((name) => join(folder, 'out', name));
   const modesWith = (name: string) =>
     files.filter((file) => readFileSync(file, 'utf8').includes(name)).map((file) => statSync(file).mode & 0o777);

@@ -237,12 +237,12 @@ describe('beside the development copies of its entries', () => {
 
   it('each entry point refuses a ready check of the development server, and its stop command', async () => {
     const development = await develop('ready: port, stop: touch stopped');
-    for (const line of entryPoints) await expectRefusal(line, 'its stop command would stop the development server');
+    for (const line of entryPoints) await expectRefusal(line, 'its stop command may stop the development server');
     settings(`shareData: true, ready: { exec: 'true --port ${development.db}' }`);
     for (const line of entryPoints) await expectRefusal(line, `its ready check names port ${development.db}`);
 
     settings('autostart: false, stop: touch stopped');
-    await expectRefusal('clusterctl test touch ran', 'its stop command would stop the development server');
+    await expectRefusal('clusterctl test touch ran', 'its stop command may stop the development server');
     expect(existsSync(join(cwd, 'stopped'))).toBe(false);
     await development.check();
   }, 240_000);
@@ -269,7 +269,11 @@ describe('beside the development copies of its entries', () => {
     expect(existsSync(join(cwd, 'ran'))).toBe(false);
 
     scenario(`expect: { http: "http://127.0.0.1:${web}/" }`);
-    expect(await run('clusterctl chaos run s.yaml')).toEqual({ code: 3, output: expect.stringContaining(reason) });
+    // With a member, further checks follow the refusal.
+    expect(await run('clusterctl chaos run s.yaml --members 1')).toEqual({
+      code: 3,
+      output: expect.stringContaining(reason),
+    });
   });
 
   it('a process that calls development makes a scenario inconclusive and a test warn, unless it is a service', async () => {

@@ -60,7 +60,7 @@ function byProcess(lines: readonly string[]): string[] {
 /** Lines about signals that come from this machine's shell, not from a program. */
 const shellNotes = / \| (?:Terminated|Hangup|Interrupt)$/;
 const ours =
-  / \| (?:Starting .*|exited with code \d+|terminated by SIG\w+|still running .*|terminating its remaining .*|etcd is .*)$/;
+  / \| (?:Starting .*|exited with code \d+|terminated by SIG\w+|still running .*|terminating its remaining .*|ending .* process group: .*|etcd is .*)$/;
 
 /** Returns the lines that the processes of a case printed under a tool, and the tool's exit code. */
 export function goldenOf(name: string, tool: string): { lines: string[]; exit: number } {

@@ -35,7 +35,10 @@ export interface Gap extends Span {
 /** Some ordinary pause between two writes contains every heal. Only a longer part of a gap is due to a fault. */
 const gapUnderFaultMinMs = 200;
 
-/** Returns a warning if the check began under a timed fault, and succeeded only after that fault had ended. */
+/**
+ * Returns a warning if the check began under a timed fault, and succeeded only after that fault had ended. So does a
+ * check that was already waiting, as in `parallel`. The user's own code may be a workload that spans several faults.
+ */
 export function lateSuccess(
   { name, mayBeLong, fromMs, toMs }: Success,
   records: readonly FaultRecord[],
@@ -45,14 +48,14 @@ export function lateSuccess(
     return (
       record.fault.healsMs !== null &&
       !isMeantToStop(record) &&
-      record.fromMs <= fromMs &&
+      (record.fromMs <= fromMs || mayBeLong !== true) &&
       fromMs < endMs &&
       endMs <= toMs
     );
   });
   if (expired === undefined) return null;
 
-  const late = `${name} began under \`${expired.fault.command}\`, but succeeded only after that fault had ended`;
+  const late = `${name} ${expired.fromMs <= fromMs ? 'began under' : 'overlapped'} \`${expired.fault.command}\`, but succeeded only after that fault had ended`;
   const advice = 'drop `for`, and heal the fault afterwards';
   return mayBeLong
     ? qualifier('outlasted-fault', `${late}: ${advice}, or accept outlasted-fault if it is meant to outlast the fault`)

@@ -54,6 +54,8 @@ describe('a scenario', () => {
     [`${kill}, ${newLeader}`, 3_000, ['passed-after-fault']],
     [`${kill}, ${expectation}`, 3_000, ['passed-after-fault']],
     [`${kill}, { do: [{ wait: 1s }], expect: { exec: check } }`, 3_000, ['passed-after-fault']],
+    [`{ parallel: [${newLeader}, { at: 500ms, fault: kill a, for: 2s }] }`, 3_000, ['passed-after-fault']],
+    [`{ parallel: [${newLeader}, { at: 500ms, fault: kill a, for: 2s }] }`, 1_000, []],
     [`${kill}, ${newLeader}`, 1_000, []],
     [`${kill}, ${expectation}`, 1_000, []],
     [`${kill}, { wait: 2500ms }, ${newLeader}`, 3_000, []],
