@@ -30,7 +30,11 @@ export class TestWarnings {
       '--exit-on-error fails the test on a crash, and --keep keeps the logs',
     );
     run.ending.addEventListener('abort', () => judge.close());
+    const waits: Promise<readonly Qualifier[]>[] = [];
+    run.onWaitedForLeader = (tookMs) =>
+      void waits.push(judge.judge({ type: 'succeeded', name: 'the wait for a new leader', tookMs }));
     return async () => {
+      for (const item of (await Promise.all(waits)).flat()) this.report(item);
       for (const item of await judge.judge({ type: 'ended' })) this.report(item);
     };
   }

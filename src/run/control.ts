@@ -61,6 +61,7 @@ export interface ControlledRun extends WatchedRun {
   readonly everybody: readonly (RemoteMember | SupervisedProcess)[];
   unreachedVariables(names: readonly string[]): Promise<readonly string[]>;
   execute(request: ControlRequest, warn: Warn): Promise<Result<null, string>>;
+  onWaitedForLeader(waitedMs: number): void;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
   scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
   endpointsOf(name: string): Promise<Result<readonly string[], string>>;
@@ -185,6 +186,10 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       }
       if (request.command === 'environment')
         return { ok: true, status: status(), environment: runEnvironment(run.options) };
+      if (request.command === 'waited') {
+        run.onWaitedForLeader(request.waitedMs);
+        return { ok: true, status: status() };
+      }
       if (request.command === 'holdings')
         return { ok: true, status: status(), holdings: await holdingsOf(supervisor.processes) };
       if (request.command === 'ports') {

@@ -86,6 +86,8 @@ export class Run {
   readonly requests = new Activity();
   /** Why the run has stopped itself: one of its processes would share data or a port with development. */
   refusal: string | null = null;
+  /** Gets the duration of each `clusterctl wait --for new-leader` that has just succeeded. */
+  onWaitedForLeader: (waitedMs: number) => void = () => {};
   /** Notices calls to the development copies of a test's entries, once `watchDevelopment` has been called. */
   readonly calls: CallWatch;
   readonly #plan: RunPlan;

@@ -56,6 +56,8 @@ interface Goal {
   source: string | null;
   /** The processes that were named. `leader` stands for the member that led at first. Null until they are known. */
   names: readonly string[] | null;
+  /** Where the supervisor was last found. */
+  address: ControlAddress | null;
 }
 
 const ownFlags = {
@@ -77,12 +79,20 @@ export const command = defineCommand({
 
 /** Waits until the condition holds, even if no supervisor runs yet. Without a deadline it waits forever. */
 async function wait(names: readonly string[], flags: OwnValues): Promise<number> {
-  const goal: Goal = { problemOf: null, isConnected: false, wasHealthy: false, source: null, names: null };
+  const goal: Goal = {
+    problemOf: null,
+    isConnected: false,
+    wasHealthy: false,
+    source: null,
+    names: null,
+    address: null,
+  };
   const startMs = performance.now();
   let lastReason = '';
   const poll = async () => {
     const missing = await notYet(names, flags, goal);
     // A restarting process is briefly down, so the reason must be seen twice.
+    if (missing === null && flags.for === 'new-leader') await reportSuccess(goal);
     if (missing === null || (missing.type === 'never' && missing.reason === lastReason)) return ok(missing);
     lastReason = missing.reason;
     return err(missing.reason);
@@ -99,6 +109,11 @@ async function wait(names: readonly string[], flags: OwnValues): Promise<number>
   return waited.ok ? exitCode.failed : exitCode.timedOut;
 }
 
+/** Lets a test judge the wait, which began with this process. A supervisor of 0.9.0 or earlier refuses the request. */
+async function reportSuccess({ address }: Goal): Promise<void> {
+  if (address !== null) await askSupervisor(address, { command: 'waited', waitedMs: performance.now() });
+}
+
 async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): Promise<Missing> {
   const target = await findSupervisor(flags);
   if (!target.ok) {
@@ -108,6 +123,7 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
   }
   const { status, address } = target.value;
   goal.source ??= status.source;
+  goal.address = address;
   // Another run of this folder is found only once the first has ended.
   if (flags.for === 'exit' && goal.source !== status.source)
     return goal.isConnected ? { type: 'later', reason: 'the supervisor is still shutting down' } : null;

@@ -218,6 +218,12 @@ interface EmptyingRequest {
   readonly timeoutMs: number;
 }
 
+/** `wait --for new-leader` has succeeded after this time. A test then judges whether its fault was still active. */
+interface WaitedRequest {
+  readonly command: 'waited';
+  readonly waitedMs: number;
+}
+
 export type AnyRequest =
   | EmptyingRequest
   | ScaleRequest
@@ -227,7 +233,8 @@ export type AnyRequest =
   | TerminalRequest
   | DashboardRequest
   | EtcdRequest
-  | EndpointsRequest;
+  | EndpointsRequest
+  | WaitedRequest;
 
 export interface EventLine {
   readonly event: RunEvent;
@@ -364,6 +371,10 @@ export function parseRequest(line: string): ParsedRequest {
     case 'reset': {
       const reset = atLeast({ rootPassword: orElse(anyText, null), timeoutMs: timeout })(value, command);
       return reset.ok ? ok({ command, ...reset.value }) : reset;
+    }
+    case 'waited': {
+      const waited = atLeast({ waitedMs: timeout })(value, command);
+      return waited.ok ? ok({ command, ...waited.value }) : waited;
     }
     case 'scale':
       return withWatch(scaleRequest(value['counts']), value);

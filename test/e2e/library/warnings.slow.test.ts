@@ -108,3 +108,11 @@ it('a scenario whose command outlasts its fault is inconclusive, and says what i
   expect(stdout).toMatch(/get missing: found no key.*clusterctl's own load.*Cause: warning outlasted-fault/s);
   expect(readFileSync(join(cwd, 'evidence/summary.md'), 'utf8')).toContain('**Warning:** s.yaml:2: the command began');
 });
+
+it('a script whose wait for a new leader outlasts its fault is inconclusive', async () => {
+  const script = '"$BIN" fault kill leader --for 8s && "$BIN" wait --for new-leader';
+  const args = ['test', '--members', '2', '--fail-on-warnings', script];
+  const { stderr, exitCode } = await execa(bin, args, { cwd: newFolder(), env: { BIN: bin }, reject: false });
+  expect(exitCode, stderr).toBe(3);
+  expect(stderr).toContain('inconclusive because of passed-after-fault:');
+});
