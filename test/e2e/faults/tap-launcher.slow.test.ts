@@ -345,7 +345,8 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     web.group.pause();
     await until(() => web.group.isSuspended());
     web.group.signal('SIGTERM');
-    expect([await web.result(), web.text, isAlive(Number(launcher))]).toEqual([3, `${id}\nonce\n`, false]);
+    expect([await web.result(), web.text]).toEqual([3, `${id}\nonce\n`]);
+    await until(() => !isAlive(Number(launcher)), { what: 'the exit of the launcher' });
   });
 
   it('blocks no signal of the command, and passes it no descriptor', async () => {

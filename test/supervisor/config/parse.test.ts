@@ -76,6 +76,7 @@ processes:
       envFiles: [],
       stop: null,
       notData: null,
+      keepDetached: null,
       observeContainers: null,
       pidFile: null,
       data: null,
@@ -156,7 +157,7 @@ processes:
     ['processes:\n  web: {ready: {prot: 80}}', '2:17: web.ready: unknown key prot'],
     [
       'processes:\n  web:\n    retsart: always',
-      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, shareData, observeContainers, tty, etcd, dependsOn, replicas, host, port, ports)',
+      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, signalChildren, keepDetached, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, shareData, observeContainers, tty, etcd, dependsOn, replicas, host, port, ports)',
     ],
     [
       'proceses: {}',
@@ -196,7 +197,7 @@ processes:
     ['processes:\n  web:\n', '2:3: web: expected settings, as in { restart: on-failure }'],
     [
       'defaults: {dependsOn: [web]}',
-      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, shareData, observeContainers, tty, etcd, ports)',
+      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, signalChildren, keepDetached, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, shareData, observeContainers, tty, etcd, ports)',
     ],
     ['processes:\n  web: {\n', '3:1: Flow map in block collection must be sufficiently indented and end with a }'],
     [
@@ -267,6 +268,7 @@ processes:
       'etcd',
       'grace',
       'host',
+      'keepDetached',
       'notData',
       'observeContainers',
       'pidFile',

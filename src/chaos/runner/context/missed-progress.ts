@@ -59,7 +59,7 @@ type Missed = CheckReport | (Pick<CheckResult, 'outcome' | 'detail' | 'when'> & 
 /** Returns the report unchanged, unless it is a failure of progress for which its kind has an excuse. */
 export function excuseMissedProgress<T extends Missed>(
   report: T,
-  { stalls, faults: { timeline } }: ExcuseContext,
+  { stalls, faults }: ExcuseContext,
   { stage = 'atOnce', limitMs, ignoresStalls = false }: ExcuseOptions = {},
 ): T {
   const kind = kindOf(report);
@@ -70,6 +70,7 @@ export function excuseMissedProgress<T extends Missed>(
         return blameMachine(report, stalls.within(when));
       continue;
     }
+    const { timeline } = faults;
     const isAbsence = excuse === 'absent-member';
     const reason = isAbsence ? timeline.whyNoProgressIsRequired() : when && timeline.whyCutIsUnverified(when);
     const code = isAbsence ? 'undecided' : 'unverified-cut';
