@@ -26,6 +26,8 @@ export class ProcessContainers {
   readonly #screen: RequestScreen;
   /** The arguments of the Compose client that has last announced that it creates a project. */
   #composeWords: readonly string[] | null = null;
+  /** Only the first listing of that client is held for a check. Compose can miss a restart if later ones are delayed. */
+  #isComposeCallNew = false;
   readonly #shims: ClientShims;
   readonly #tag: string;
   readonly #onChanged: () => void;
@@ -94,7 +96,9 @@ export class ProcessContainers {
         const words = this.#composeWords;
         if (project !== null && words !== null) {
           this.started.addComposeCall(project, words);
-          if ((await owned?.admitsComposeUp(project, words)) === false) return false;
+          const isFirst = this.#isComposeCallNew;
+          this.#isComposeCallNew = false;
+          if (isFirst && (await owned?.admitsComposeUp(project, words)) === false) return false;
         }
         await this.#shims.composeTurns.admit(this.#tag, exchange);
         this.#lastActiveMs = performance.now();
@@ -179,6 +183,7 @@ export class ProcessContainers {
     if (!createsProject) return true;
     this.#shims.composeTurns.expect(this.#tag);
     this.#composeWords = words;
+    this.#isComposeCallNew = true;
     return true;
   }
 
