@@ -29,7 +29,7 @@ export function agreedMoment(observation: Observation): Observation {
     // A live run names the sender by its member id, and a recording by its process.
     const sent = observation.messages.filter(({ from }) => from === member.memberId || from === name);
     const agreed = withRole(name, withTerm(member, sent), observation);
-    return { ...process, member: withVote(agreed, member.term, sent) };
+    return { ...process, member: withCappedLag(withVote(agreed, member.term, sent), observation) };
   });
   const clusters = observation.clusters?.map((cluster) => {
     const last = observation.events.findLast((event) => isAboutLeader(event) && event.cluster === cluster.name);
@@ -106,6 +106,15 @@ function withVote(member: MemberFacts, sampledTerm: number | null, sent: readonl
 
   const grant = sent.findLast(({ type, term, reject }) => type === 'MsgVoteResp' && term === member.term && !reject);
   return grant === undefined ? current : { ...current, vote: grant.to };
+}
+
+/** The lag is sampled less often than the indexes, so a member may have caught up since its last sample. */
+function withCappedLag(member: MemberFacts, { processes }: Observation): MemberFacts {
+  const { lag, raftIndex, clusterId } = member;
+  const last = lag.at(-1);
+  if (last === undefined || raftIndex === null) return member;
+  const indexes = processes.map((one) => (one.member?.clusterId === clusterId ? (one.member.raftIndex ?? 0) : 0));
+  return { ...member, lag: lag.with(-1, Math.min(last, Math.max(...indexes) - raftIndex)) };
 }
 
 function withRole(name: string, member: MemberFacts, { events, atMs }: Observation): MemberFacts {
