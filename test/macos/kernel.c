@@ -1,5 +1,5 @@
 /*
- * Makes the programs into which it is preloaded see Linux as if it were macOS, as docs/spec/platforms.md outlines. It knows
+ * Makes the programs into which it is preloaded see Linux as if it were macOS, as docs/reference/platforms.md outlines. It knows
  * macOS only from Apple's manuals and sources. run.sh compiles it, and defines LIBRARY and PLATFORM_SCRIPT as paths.
  */
 #define _GNU_SOURCE

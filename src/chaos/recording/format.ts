@@ -1,5 +1,5 @@
 /**
- * The format of recordings: a supervisor's observations of a run, as NDJSON. docs/spec/recording.md describes it.
+ * The format of recordings: a supervisor's observations of a run, as NDJSON. docs/reference/recording.md describes it.
  *
  * `at` is in milliseconds on the clock of the history (`performance.timeOrigin + performance.now()`), which is
  * monotonic. Timestamps named `…Ms` use the wall clock, as in `supervisor/observe/model.ts`. A reader skips unknown
