@@ -43,7 +43,7 @@ type reply struct {
 	Qualifiers  []qualifier
 }
 
-// A qualifier is a blocker, a warning or a hint (docs/reference/warnings.md).
+// A qualifier is a blocker, a warning or a hint (docs/reference/verdicts.md#warnings).
 type qualifier struct {
 	Level, Code, Text, Place string
 }

@@ -15,56 +15,254 @@ interface Row {
   readonly isOfSteps?: true;
   /** The released field `warnings` of a result has this hint. */
   readonly isInWarnings?: true;
+  /** For the manual, like `remedy`: Markdown, with links relative to docs/reference. */
+  readonly meaning: string;
+  readonly remedy: string;
 }
 
-/** The codes are public, so none is ever renamed. docs/reference/warnings.md explains each. */
+/** The codes are public, so none is ever renamed. `npm run reference` lists them in docs/reference/verdicts.md. */
 const table = {
-  'search-stopped': { level: 'blocker' },
-  'open-question': { level: 'blocker' },
-  'essential-trial': { level: 'blocker' },
-  'not-covered': { level: 'blocker' },
-  'unexplained-failure': { level: 'blocker' },
+  'search-stopped': {
+    level: 'blocker',
+    meaning: 'an error, an interruption or `--max-findings` has ended the search',
+    remedy: 'fix the error, or let the search run to its end',
+  },
+  'open-question': {
+    level: 'blocker',
+    meaning: 'only you can judge [a difference in the writes](atomic.md#questions)',
+    remedy: 'pass one of the flags that the question names',
+  },
+  'essential-trial': {
+    level: 'blocker',
+    meaning: 'an essential trial has no verdict',
+    remedy: 'raise `--for`, or make a probe or an action meet the fault',
+  },
+  'not-covered': {
+    level: 'blocker',
+    meaning: 'the search could not test something that a pass requires',
+    remedy: 'follow the message, or leave it out with `explore.except`',
+  },
+  'unexplained-failure': {
+    level: 'blocker',
+    meaning: 'a check has failed outside the trials',
+    remedy: 'read its evidence; if two copies of the stack disturb each other, pass `--jobs 1`',
+  },
 
-  stack: { level: 'warning' },
-  'no-tap': { level: 'warning' },
-  'out-of-reach': { level: 'warning' },
-  'unknown-option': { level: 'warning' },
-  'ignored-exit-code': { level: 'warning' },
-  'background-process': { level: 'warning' },
-  'bare-share': { level: 'warning' },
-  'doubtful-step': { level: 'warning' },
-  'empty-check': { level: 'warning' },
-  'unmatched-pattern': { level: 'warning' },
-  'ambiguous-response': { level: 'warning' },
-  'default-endpoint': { level: 'warning' },
-  'silent-process': { level: 'warning' },
-  'unused-folder': { level: 'warning' },
-  'partial-fault': { level: 'warning' },
-  'taken-over': { level: 'warning' },
-  'reaches-development': { level: 'warning' },
-  crash: { level: 'warning' },
-  'no-effect': { level: 'warning', isOfSteps: true },
-  'idle-cut': { level: 'warning', isOfSteps: true },
-  'missed-overlap': { level: 'warning', isOfSteps: true },
-  'reused-election': { level: 'warning', isOfSteps: true },
-  'passed-after-fault': { level: 'warning', isOfSteps: true },
-  'outlasted-fault': { level: 'warning', isOfSteps: true },
-  'gap-ended-by-heal': { level: 'warning', isOfSteps: true },
-  'fault-already-over': { level: 'warning', isOfSteps: true },
-  'member-returned': { level: 'warning', isOfSteps: true },
-  'unchecked-cluster': { level: 'warning', isOfSteps: true },
+  stack: {
+    level: 'warning',
+    meaning: 'there is a doubt about the Procfile, the settings or the machine that has no code of its own',
+    remedy: 'follow the message',
+  },
+  'no-tap': {
+    level: 'warning',
+    meaning: 'without [the tap](links.md), faults on links miss some connections',
+    remedy: 'see `clusterctl check --platform`, or use [own addresses](links.md#own-addresses)',
+  },
+  'out-of-reach': {
+    level: 'warning',
+    meaning: 'the faults of a search cannot reach a server or a link',
+    remedy: 'follow the message, as by declaring a [service](services.md)',
+  },
+  'unknown-option': {
+    level: 'warning',
+    meaning: 'the library ignores an option',
+    remedy: 'correct or remove the option',
+  },
+  'ignored-exit-code': {
+    level: 'warning',
+    meaning: 'a script can pass although one of its commands has failed',
+    remedy: 'start the script with `set -e` ([commands](scenarios.md#commands))',
+  },
+  'background-process': {
+    level: 'warning',
+    meaning: 'a script leaves a process behind, which is terminated',
+    remedy: 'use `parallel`, or end the script with `wait $!`',
+  },
+  'bare-share': {
+    level: 'warning',
+    meaning: 'a share without `%` may be misread',
+    remedy: 'write the share with `%`',
+  },
+  'doubtful-step': {
+    level: 'warning',
+    meaning: 'a step cannot do what it says, such as `resume` without a pause',
+    remedy: 'correct or remove the step',
+  },
+  'empty-check': {
+    level: 'warning',
+    meaning: 'a check, a log probe or a load can find nothing',
+    remedy: 'give it a command, a URL, a pattern without slashes, or a rate above 0',
+  },
+  'unmatched-pattern': {
+    level: 'warning',
+    meaning: 'a pattern of `explore.only` or `explore.except` matches no trial',
+    remedy: 'correct the pattern; `--plan` lists the trials',
+  },
+  'ambiguous-response': {
+    level: 'warning',
+    meaning: 'the responses of a [workload](workloads.md) may be misread',
+    remedy: 'set `done`, `empty` or `failed` for the operation',
+  },
+  'default-endpoint': {
+    level: 'warning',
+    meaning: 'the test has no member, so etcdctl uses its default address',
+    remedy: 'add a member, or give etcdctl `--endpoints`',
+  },
+  'silent-process': {
+    level: 'warning',
+    meaning: 'a process of `awaitCalls` has neither made nor received a call',
+    remedy: 'give it a ready check, or remove it from `awaitCalls`',
+  },
+  'unused-folder': {
+    level: 'warning',
+    meaning: 'a process has not written to its `data` folder',
+    remedy: 'correct `data`',
+  },
+  'partial-fault': {
+    level: 'warning',
+    meaning: 'a fault misses some of its traffic, or one of its variables does not reach the process',
+    remedy: 'see [what a fault misses](links.md#what-a-fault-misses), or pass the variable on',
+  },
+  'taken-over': {
+    level: 'warning',
+    meaning: 'the test may kill, replace or stop a container that was running before it',
+    remedy: 'give the test a container of its own, or declare the server as a service',
+  },
+  'reaches-development': {
+    level: 'warning',
+    meaning:
+      'a process of the test calls, or may call, a server of `clusterctl start` ([isolation](isolation.md#addresses))',
+    remedy: 'take the port from `$CLUSTERCTL_PORT_NAME`, or declare the server as a service',
+  },
+  crash: {
+    level: 'warning',
+    meaning: 'a process has crashed, and no fault caused it; a scenario fails instead',
+    remedy: 'read the log of the process',
+  },
+  'no-effect': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning: 'a fault has ended without an observed effect',
+    remedy: 'add a probe, a load or a request that uses its target',
+  },
+  'idle-cut': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning:
+      'nothing has used the links that a fault has cut, or a client of `endpointsOf()` had no connection open or attempted during its cut',
+    remedy: 'send requests over the link during the cut',
+  },
+  'missed-overlap': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning: 'a fault began so late that the fault which it was to overlap was over',
+    remedy: 'let the earlier fault last longer',
+  },
+  'reused-election': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning: 'two waits for a new leader have passed on one election',
+    remedy: 'cause the second election with a `fault` step',
+  },
+  'passed-after-fault': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning:
+      'an `etcdctl` step, an `expect` or a wait for a new leader began under a timed fault, and succeeded only after it',
+    remedy: 'drop `for`, and heal after the check',
+  },
+  'outlasted-fault': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning: 'a `run` step or a block of `during` began under a timed fault, and succeeded only after it',
+    remedy: 'drop `for`, or accept the warning if your code is meant to outlast the fault',
+  },
+  'gap-ended-by-heal': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning: '`leaderless` or `writeGap` has held only because a fault ended, although a quorum was left',
+    remedy: 'let the fault last longer than the limit',
+  },
+  'fault-already-over': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning: 'a fault was over when its call returned, or when the block of `during` began',
+    remedy: 'drop `for`; if the fault does not last, start the requests before it',
+  },
+  'member-returned': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning: 'a [remote member](remote.md) came back by itself during its `kill`, `stop` or `pause`',
+    remedy: 'turn off what restarts the member',
+  },
+  'unchecked-cluster': {
+    level: 'warning',
+    isOfSteps: true,
+    meaning: 'the faults have hit one etcd cluster, but the load checks another',
+    remedy: 'put the cluster under test first in the Procfile',
+  },
 
-  recovery: { level: 'hint', isInWarnings: true },
-  'slow-start': { level: 'hint', isInWarnings: true },
-  'start-repeated': { level: 'hint', isInWarnings: true },
-  'removal-panic': { level: 'hint', isInWarnings: true },
-  'interrupted-connect': { level: 'hint', isInWarnings: true },
-  cleanup: { level: 'hint', isInWarnings: true },
-  'no-effect-yet': { level: 'hint' },
-  'default-port': { level: 'hint' },
-  'replaced-endpoints': { level: 'hint' },
-  untested: { level: 'hint' },
-  caveat: { level: 'hint' },
+  recovery: {
+    level: 'hint',
+    isInWarnings: true,
+    meaning: '[`recovery`](recovery.md) is not set, so the members recover sooner than real etcd',
+    remedy: 'set it to `etcd` to test an application, or else to `fast`',
+  },
+  'slow-start': {
+    level: 'hint',
+    isInWarnings: true,
+    meaning: 'the run is still waiting for a port',
+    remedy: 'use `$CLUSTERCTL_PORT_NAME`, or set `port` for the process',
+  },
+  'start-repeated': {
+    level: 'hint',
+    isInWarnings: true,
+    meaning: 'a cluster did not form, and was started again with other addresses',
+    remedy: 'set [`cluster.realAddresses`](links.md#real-addresses)',
+  },
+  'removal-panic': {
+    level: 'hint',
+    isInWarnings: true,
+    meaning: 'a removed member of real etcd has panicked, which is a known bug of etcd',
+    remedy: 'stop the member before its removal, as `fault remove` does',
+  },
+  'interrupted-connect': {
+    level: 'hint',
+    isInWarnings: true,
+    meaning: 'under the tap, a signal can make `connect()` fail',
+    remedy: 'retry after `EINTR`, or install what [the helpers](platforms.md#helpers) need',
+  },
+  cleanup: {
+    level: 'hint',
+    isInWarnings: true,
+    meaning: 'files, keys or zombie processes may be left',
+    remedy: 'remove what the message names; in a container, use `docker run --init`',
+  },
+  'no-effect-yet': {
+    level: 'hint',
+    meaning: 'a fault has shown no effect when its call returns',
+    remedy: 'use its target before the heal',
+  },
+  'default-port': {
+    level: 'hint',
+    meaning: 'a server outside the test listens on port 2379, where some calls of etcdctl would reach it',
+    remedy: 'give [those calls](isolation.md#commands) `--endpoints`',
+  },
+  'replaced-endpoints': {
+    level: 'hint',
+    meaning: "the test's endpoints have replaced an inherited `ETCDCTL_ENDPOINTS`",
+    remedy: 'to reach the other etcd on purpose, pass `--endpoints`',
+  },
+  untested: {
+    level: 'hint',
+    meaning: 'what a phase of a search cannot see or fail',
+    remedy: 'cover it with an `expect` or a scenario, if it matters',
+  },
+  caveat: {
+    level: 'hint',
+    meaning: 'what a search has left out or cannot decide',
+    remedy: 'follow the message, if it matters',
+  },
 } as const satisfies Readonly<Record<string, Row>>;
 
 export type QualifierCode = keyof typeof table;

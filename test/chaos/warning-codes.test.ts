@@ -1,5 +1,4 @@
 /** Crosses each code of a warning with each entry point where it can occur. */
-import { readFileSync } from 'node:fs';
 import { afterEach, expect, it, vi } from 'vitest';
 import {
   lenientPolicy,
@@ -94,14 +93,6 @@ const warningCodes = qualifierCodes.filter((code) => rowOf(code).level === 'warn
 
 it('has a row for each code of a warning', () => {
   expect(Object.keys(table).toSorted()).toEqual(warningCodes.toSorted());
-});
-
-it('the manual lists each code under its level', () => {
-  const page = readFileSync(new URL('../../docs/reference/warnings.md', import.meta.url), 'utf8');
-  const listed = [...page.matchAll(/^\| (\w+) \| cause \|\n((?:\|.*\n)+)/gm)].flatMap(([, level, rows = '']) =>
-    [...rows.matchAll(/^\| `([\w-]+)`/gm)].map(([, code]) => `${level} ${code}`),
-  );
-  expect(listed.toSorted()).toEqual(qualifierCodes.map((code) => `${rowOf(code).level} ${code}`).toSorted());
 });
 
 it.each(warningCodes.flatMap((code) => (table[code] ?? []).map((entry) => [code, entry] as const)))(
