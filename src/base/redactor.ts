@@ -13,7 +13,9 @@ const prefixLengthMin = 4;
 const lineLengthMin = 16;
 /** Programs act on these fields, which have enumerated values, paths and addresses, and never quote the application. */
 const verbatimKeys = new Set(
-  'action code evidence file finding flags kind level outcome phase startedAt state topology type until'.split(' '),
+  'action code evidence file finding flags kind level outcome phase severity startedAt state topology type until'.split(
+    ' ',
+  ),
 );
 
 export class Redactor {

@@ -1,6 +1,5 @@
 /** Runs `chaos explore` from its first run to the result: learns the application, chooses the phases, and starts the engine. */
 
-import { rmSync } from 'node:fs';
 import type { Complaint } from '../base/files/checked-yaml.ts';
 import { noticeText } from '../base/notice.ts';
 import { qualifier, qualifiersOf, underPolicy } from '../base/qualifier.ts';
@@ -19,10 +18,10 @@ import { Deadline } from './search/deadline.ts';
 import { type EngineListener, SearchEngine } from './search/engine.ts';
 import type { Ran } from './search/lab.ts';
 import { breaksGuarantee, learn, protectData, runInTurn } from './search/learn.ts';
-import type { Failure, Phase } from './search/phase.ts';
+import type { Phase } from './search/phase.ts';
 import { ProcessLab } from './search/process-lab.ts';
 import { gapsOf, reachOf, reachPassBlockers, sharedServers, unusedServices } from './search/reach.ts';
-import { detailLines } from './search/report.ts';
+import { detailLines, updateLines } from './search/report.ts';
 import { type Exploration, learnedText, qualifierFields } from './search/result.ts';
 import { SavedFindings } from './search/saved-findings.ts';
 import type { PhaseKind, Search, SearchRequest } from './search/search.ts';
@@ -30,7 +29,7 @@ import { TrialSelection, triesOnlyCalls } from './search/selection.ts';
 import { projectOf } from './search/subject.ts';
 import { sightingText } from './search/symptom.ts';
 import { noTotals } from './search/totals.ts';
-import { writeFinding } from './search/write.ts';
+import { removeScenario, writeFinding } from './search/write.ts';
 import { testedClusters } from './tested-clusters.ts';
 import { groupsOf } from './topology.ts';
 
@@ -94,10 +93,11 @@ async function runEngine(search: Search): Promise<Exploration> {
   const first = kinds.filter((kind) => !later.includes(kind));
   for (const { survey } of first) if (survey !== undefined) request.listener.watch(() => survey);
   const phases = await phasesOf(first);
-  const saved = new SavedFindings(request.out, request.subject, search.lab);
+  const saved = new SavedFindings(request.out, request.subject);
   const engine = new SearchEngine({
     ...search,
     phases,
+    testsOnlyRaft: testsOnlyRaft(search),
     findingsMax: request.findingsMax,
     survey: later.length === 0 ? undefined : () => phasesOf(later),
     saved,
@@ -150,13 +150,6 @@ function listenerOf(
   saved: SavedFindings,
 ): EngineListener {
   const { scenario } = request.subject;
-  const write = (failure: Failure, phase: Phase) =>
-    writeFinding(failure, phase, {
-      ...request,
-      subject: lab.subject,
-      baseline,
-      knownFile: saved.fileOf(failure, phase),
-    });
   return {
     note,
     planned() {
@@ -180,14 +173,19 @@ function listenerOf(
       lab.subject = { ...lab.subject, consistency };
       note(`the store has served stale reads, so the search goes on with consistency: ${consistency}`);
     },
-    sighted(failure, phase) {
-      if (phase.type === 'batch') {
-        const faults = phase.wording.faultsOf?.(failure) ?? phase.wording.describe(failure.trial).faults;
-        note(`! seen once, repeating: ${sightingText(failure.symptom, faults)}`);
-        return () => {};
-      }
-      // These repetitions run one after the other, so the user gets the cause and a draft of the scenario first.
-      const draft = write(failure, phase);
+    save: (failure, phase, previous) =>
+      writeFinding(failure, phase, {
+        ...request,
+        subject: lab.subject,
+        baseline,
+        previous,
+        knownFile: saved.fileOf(failure, phase),
+      }),
+    sighted(draft, failure, { type, wording }) {
+      const faults = wording.faultsOf?.(failure) ?? wording.describe(failure.trial).faults;
+      if (type === 'batch')
+        return note(`! seen once, repeating: ${sightingText(failure.symptom, faults)}  ${draft.file}`);
+      // These repetitions run one after the other, so the user gets the cause first.
       const details = draft.writes
         ? comparisonLines(draft.writes)
             .slice(1)
@@ -195,15 +193,17 @@ function listenerOf(
         : draft.race
           ? []
           : detailLines(draft);
-      note([`! seen once, repeating: ${draft.faults}  ${draft.file}`, ...details].join('\n'));
-      return draft.isKnown ? () => {} : () => rmSync(draft.file, { force: true });
+      note([`! seen once, repeating: ${faults}  ${draft.file}`, ...details].join('\n'));
     },
-    recall: (failure, phase) => saved.replay(failure, phase),
-    found(failure, phase) {
-      const finding = write(failure, phase);
-      request.listener.found(finding);
-      return finding;
+    found(finding, shown) {
+      if (shown === undefined) request.listener.found(request.redactor.redact(finding));
+      else for (const line of updateLines(finding, shown)) note(line);
     },
+    withdraw(finding, reason) {
+      removeScenario(finding);
+      if (!finding.isKnown) note(`removed ${finding.file}: ${reason}`);
+    },
+    recall: (failure, phase, replay) => saved.replay(failure, phase, replay),
   };
 }
 

@@ -81,6 +81,7 @@ describe('the attribution of failures to real bugs', () => {
       evidence,
     });
     const finding = (run: string): Finding => ({
+      severity: 'wrong-data',
       ...{ title: '', outcome: 'failed', check: 'linearizability', detail: 'k1', faults: '', file: '' },
       ...{ runs: 3, failures: 3, repeated: true, takesBackData: false, evidence: `/moved/${run}` },
     });

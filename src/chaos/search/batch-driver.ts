@@ -1,11 +1,12 @@
 /** Runs the trials of a batch phase on several stacks at once. Pure: the `Lab` runs the stacks. */
 import type { ReportedTopology } from '../topology.ts';
+import type { RunnableJob } from './dispatcher.ts';
 import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
 import { Findings } from './findings.ts';
 import { lacksEvidence, precedesFaults, type Ran } from './lab.ts';
 import { TrialLedger } from './ledger.ts';
-import type { BatchPhase, Entry, Proposal } from './phase.ts';
-import { RepetitionBudget } from './repetition-budget.ts';
+import type { BatchPhase, Entry, Proposal, Sighting } from './phase.ts';
+import type { Job, Priority } from './scheduler.ts';
 import { decidedMs, type Symptom } from './symptom.ts';
 import { passedCounts } from './totals.ts';
 
@@ -22,38 +23,25 @@ export class BatchDriver implements Driver {
   readonly #options: DriverOptions;
   readonly #findings: Findings;
   readonly #running = new Set<readonly Entry[]>();
-  readonly #tasks = new Set<Promise<unknown>>();
-  /** The repetitions of failures before any fault. No trial starts meanwhile, because its start may cause such a failure. */
-  readonly #startChecks = new Set<Promise<unknown>>();
-  readonly #errors: unknown[] = [];
-  readonly #budget: RepetitionBudget;
-  /** False while no trial can start, so that a repetition would wait for one in vain. */
-  #startsTrials = true;
 
   constructor(phase: BatchPhase, options: DriverOptions) {
-    const { lab, deadline, selection, listener, violations } = options;
+    const { dispatcher, deadline, selection, list, violations } = options;
     this.phase = phase;
     this.#options = options;
     this.ledger = new TrialLedger(phase, selection);
-    this.#budget = new RepetitionBudget(
-      () => deadline.leftMs(),
-      () => this.#startsTrials && this.#startChecks.size === 0 && this.ledger.urgent.length + this.important.length > 0,
-    );
-    const repeat = (trial: readonly unknown[], { consistency, result }: Ran) =>
-      this.#budget.spend(
-        // A failure may take long to show, as when a recovery is awaited in vain.
-        Math.max(this.stackMs(trial), result.durationMs),
-        // A failure without faults needs no shrinking, so its repetitions only measure its rate.
-        trial.length === 0 ? this.neededMs() : 0,
-        () => lab.run({ ...phase.scriptOf(trial), consistency }, 'repetition'),
-        (ran) => ran?.result.durationMs ?? 0,
-      );
-    this.#findings = new Findings(
-      { phase, repeat, hasTime: () => deadline.leftForStepsMs() > 0 },
-      this.ledger,
-      listener,
+    this.#findings = new Findings({
+      phase,
+      list,
       violations,
-    );
+      ledger: this.ledger,
+      hasTime: () => deadline.leftForShrinkingMs() > deadline.startupMs,
+      repeat: (trial, sighting, priority) =>
+        dispatcher.repeat(
+          { ...phase.scriptOf(trial), consistency: sighting.ran.consistency },
+          repetitionJob(priority, this.#repetitionMs(trial, sighting)),
+        ),
+      replay: (script, priority) => dispatcher.repeat(script, repetitionJob(priority, deadline.startupMs)),
+    });
   }
 
   get problem(): string | null {
@@ -92,60 +80,39 @@ export class BatchDriver implements Driver {
   hasWork(tier: Tier): boolean {
     const { ledger } = this;
     if (tier === 'improvised' && ledger.entries.some(({ outcome }) => outcome === 'passed')) return true;
-    return this.#tasks.size > 0 || (tier === 'essential' ? ledger.urgent : ledger.waiting).length > 0;
+    return this.#findings.confirming > 0 || (tier === 'essential' ? ledger.urgent : ledger.waiting).length > 0;
   }
 
-  async work(turn: Turn): Promise<void> {
-    const { lab, deadline } = this.#options;
-    while (!turn.isOver() && deadline.leftForStepsMs() > 0 && !this.hasError && this.problem === null) {
-      if (!(await lab.hasRoom(this.nextMostlyWaits(turn.tier)))) continue;
-      if (this.isCheckingStart) await this.untilStartChecked();
-      else if (this.start(this.nextBatch(turn.tier))) continue;
-      else if (this.#tasks.size === 0) break;
-      else await Promise.race(this.#tasks);
-    }
-    await this.finish();
+  async work({ tier, isOver }: Turn): Promise<void> {
+    const jobs = () => {
+      const job = isOver() ? null : this.nextJob();
+      return job === null || (tier === 'essential' && job.priority !== tier) ? [] : [job];
+    };
+    await this.#options.dispatcher.run({
+      jobs,
+      improvise: () => tier === 'improvised' && !isOver() && this.improvise(),
+    });
   }
 
-  /** Whether a run has thrown. `finish` rejects with that error. */
-  get hasError(): boolean {
-    return this.#errors.length > 0;
+  nextJob(): RunnableJob | null {
+    if (!this.#mayStartTrials) return null;
+    const { phase, ledger } = this;
+    const { waiting } = ledger;
+    // Beside an application, only the sequences precede the trials of its actions.
+    const isEarly = (entry: Entry) =>
+      phase.comesEarly?.(entry) && (this.#options.testsOnlyRaft || phase.isImportant?.(entry));
+    return (
+      this.#jobOf('essential', ledger.urgent) ??
+      this.#jobOf('early', waiting.filter(isEarly)) ??
+      this.#jobOf('planned', waiting)
+    );
   }
 
-  /** Its running stacks, and the follow-ups of their failures. None of these promises rejects. */
-  get tasks(): readonly Promise<unknown>[] {
-    return [...this.#tasks];
-  }
-
-  /** The essential trials on its running stacks. */
-  get runningEssentials(): readonly Entry[] {
-    return [...this.#running].flat().filter(({ essential }) => essential !== undefined);
-  }
-
-  /** Whether a failure before any fault is being repeated. No trial may start meanwhile. */
-  get isCheckingStart(): boolean {
-    return this.#startChecks.size > 0;
-  }
-
-  async untilStartChecked(): Promise<void> {
-    this.#budget.review();
-    await Promise.all(this.#startChecks);
-  }
-
-  /** Starts a stack for a result of `nextBatch`. Returns false if that is empty. */
-  start(batch: readonly Entry[]): boolean {
-    if (batch.length > 0) this.#track(this.#try(batch));
-    this.#startsTrials = this.#running.size > 0;
-    this.#budget.review();
-    return batch.length > 0;
-  }
-
-  /** Resolves when no stack of the phase runs, and each failure is reported. */
-  async finish(): Promise<void> {
-    this.#startsTrials = false;
-    this.#budget.review();
-    while (this.#tasks.size > 0) await Promise.all(this.#tasks);
-    if (this.#errors.length > 0) throw this.#errors[0];
+  improvise(): boolean {
+    const { phase, ledger } = this;
+    if (!this.#mayStartTrials || !ledger.entries.some(({ outcome }) => outcome === 'passed')) return false;
+    const proposal = phase.improvise(ledger.entries, this.#options.deadline.leftForStepsMs());
+    return proposal !== null && ledger.add([proposal]).length > 0 && this.nextJob() !== null;
   }
 
   unfinished(): readonly string[] {
@@ -153,7 +120,7 @@ export class BatchDriver implements Driver {
   }
 
   neededMs(entries = this.ledger.urgent): number {
-    return entries.reduce((sum, { trial }) => sum + this.stackMs(trial), 0);
+    return entries.reduce((sum, { trial }) => sum + this.#stackMs(trial), 0);
   }
 
   get important(): readonly Entry[] {
@@ -161,15 +128,19 @@ export class BatchDriver implements Driver {
   }
 
   /** Estimates the time of a stack for these moves, with its start and its end. */
-  stackMs(trial: readonly unknown[]): number {
+  #stackMs(trial: readonly unknown[]): number {
     return this.#options.deadline.startupMs + closingMs + this.phase.expectedMs(trial);
   }
 
-  /** Follows up a failure that no fault has caused. `finish` awaits that. */
+  /** Estimates the time until a repetition fails. With all moves of the sighting, that was observed. */
+  #repetitionMs(trial: readonly unknown[], { history, ran: { result } }: Sighting): number {
+    const ofSteps = this.#options.deadline.startupMs + this.phase.expectedMs(trial);
+    return trial.length === history.length ? result.durationMs : Math.min(result.durationMs, ofSteps);
+  }
+
+  /** Follows up a failure that no fault has caused. The dispatcher awaits that. */
   followUpStart(ran: Ran, symptom: Symptom): void {
-    const sighting = { trial: [], history: [], symptom, ran, isDelayed: false };
-    // The trials go on by a weaker guarantee, so they need not wait.
-    this.#track(this.#findings.followUp(sighting), symptom.stillHolds === undefined);
+    this.#options.dispatcher.track(this.#findings.followUp({ trial: [], history: [], symptom, ran, isDelayed: false }));
   }
 
   status(): string {
@@ -177,45 +148,31 @@ export class BatchDriver implements Driver {
     return `${this.phase.wording.progress(this.ledger.entries)}; ${this.#running.size} running${confirming === 0 ? '' : `, ${confirming} to confirm`}`;
   }
 
-  /** Whether the next trial needs no idle CPU time. */
-  nextMostlyWaits(tier: Tier): boolean {
-    const { phase, ledger } = this;
-    const leftMs = this.#options.deadline.leftForStepsMs();
-    // The start of a further stack must not take CPU time from an essential trial or a repetition.
-    const isUrgentRunning = this.#findings.confirming > 0 || this.runningEssentials.length > 0;
-    const early =
-      tier === 'essential' || isUrgentRunning ? [] : ledger.waiting.filter((entry) => phase.mostlyWaits?.(entry));
-    const times = [...ledger.urgent, ...early].map(({ trial }) => phase.expectedMs(trial));
-    return times.some((ms) => ms >= waitingMs && ms <= leftMs);
+  get #mayStartTrials(): boolean {
+    return this.problem === null && this.#options.deadline.leftForStepsMs() > 0;
   }
 
-  #track(work: Promise<void>, isStartCheck = false): void {
-    const task: Promise<unknown> = work
-      .catch((error: unknown) => this.#errors.push(error))
-      .finally(() => {
-        this.#tasks.delete(task);
-        this.#startChecks.delete(task);
-      });
-    this.#tasks.add(task);
-    if (isStartCheck) this.#startChecks.add(task);
-  }
-
-  /** Returns the trials for the next stack. Of those that are planned but not essential, only the `accepted` count. */
-  nextBatch(tier: Tier, accepts = (_: Entry) => true): readonly Entry[] {
+  #jobOf(priority: Priority, offered: readonly Entry[]): RunnableJob | null {
     const { phase, ledger } = this;
     const leftMs = this.#options.deadline.leftForStepsMs();
-    const batchOf = (offered: readonly Entry[]) =>
-      phase.batchOf({ entries: ledger.entries, offered, running: [...this.#running] }, leftMs);
-    const urgent = batchOf(ledger.urgent);
-    if (urgent.length > 0 || tier === 'essential') return urgent;
-    const planned = batchOf(ledger.waiting.filter(accepts));
-    if (planned.length > 0 || tier === 'planned') return planned;
-    const improvised = phase.improvise(ledger.entries, leftMs);
-    return improvised === null ? [] : batchOf(ledger.add([improvised]));
+    const batch = phase.batchOf({ entries: ledger.entries, offered, running: [...this.#running] }, leftMs);
+    if (batch.length === 0) return null;
+
+    // A job holds back those behind it, so it may use the slot of a trial that it has overtaken.
+    const candidates =
+      priority === 'essential' ? offered : [...offered.slice(0, 1), ...batch].filter((one) => phase.mostlyWaits?.(one));
+    return {
+      phase,
+      priority,
+      expectedMs: this.#stackMs(batch.flatMap(({ trial }) => trial)),
+      mostlyWaits: candidates.map(({ trial }) => phase.expectedMs(trial)).some((ms) => ms >= waitingMs && ms <= leftMs),
+      run: () => this.#try(batch),
+    };
   }
 
   async #try(batch: readonly Entry[]): Promise<void> {
     const { phase, ledger } = this;
+    this.#options.deadline.spendOn(`trials of ${phase.wording.name}, with their repetitions`);
     for (const entry of batch) ledger.start(entry);
     this.#running.add(batch);
     const isLong = batch.some((entry) => entry.isRetried || phase.isLong(entry));
@@ -264,6 +221,13 @@ export class BatchDriver implements Driver {
     if (last === undefined || symptom === undefined) return;
     const history = begun.flatMap(({ trial }) => trial);
     const suspects = phase.suspectsIn?.(ran, batch) ?? { trial: last.trial, history };
-    this.#track(this.#findings.followUp({ ...suspects, symptom, ran, isDelayed: false }, last, begun));
+    this.#options.dispatcher.track(
+      this.#findings.followUp({ ...suspects, symptom, ran, isDelayed: false }, last, begun),
+    );
   }
+}
+
+/** The outcome must not wait for an idle machine, so only an improvement needs idle CPU time. */
+function repetitionJob(priority: Priority, expectedMs: number): Job {
+  return { priority, expectedMs, mostlyWaits: priority !== 'improvement' };
 }

@@ -3,13 +3,16 @@
 import { SerialQueue } from '../../base/serial-queue.ts';
 import { precedesFaults, type Ran } from './lab.ts';
 import type { Failure, Phase, Sighting } from './phase.ts';
+import { bySeverity } from './symptom.ts';
 
 export interface Repeater {
   readonly phase: Phase;
   /** Runs a trial on a fresh stack, judged as `like` was. Resolves to null if there is no verdict. */
-  repeat(trial: Trial, like: Ran): Promise<Ran | null>;
+  repeat(trial: Trial, like: Sighting): Promise<Ran | null>;
   hasTime(): boolean;
-  /** Gets the runs that fail in another way. */
+  /** Gets the failure rate of each variant that may become the result. */
+  onMeasured?(failure: Failure): void;
+  /** Gets the runs that fail in another way, or also in a worse one. */
   onOther(sighting: Sighting): void;
 }
 
@@ -130,6 +133,7 @@ class Variants {
     // A failure before any fault may come from stacks that start at the same moment.
     if (trial.length === 0) for (let left = length; left > 0; left--) await this.#run(trial);
     else await Promise.all(Array.from({ length }, () => this.#run(trial)));
+    this.#repeater.onMeasured?.(this.#recordOf(trial));
     return this.#recordOf(trial);
   }
 
@@ -138,18 +142,18 @@ class Variants {
   }
 
   async #run(trial: Trial, isRestart = false): Promise<void> {
-    const ran = await this.#repeater.repeat(trial, this.#sighting.ran);
-    if (ran === null || ran.result.outcome === 'inconclusive') return;
+    const ran = await this.#repeater.repeat(trial, this.#sighting);
+    if (ran === null || (ran.result.outcome === 'inconclusive' && ran.symptoms.length === 0)) return;
     const same = ran.symptoms.find(({ key }) => key === this.#sighting.symptom.key);
     const [other] = ran.symptoms;
     const met = other !== undefined && precedesFaults(ran, same ?? other) ? [] : trial;
     const isDelayed =
       this.#repeater.phase.type === 'live' && ran.result.steps.every(({ outcome }) => outcome === 'passed');
-    if (same === undefined && other !== undefined) {
+    if (other !== undefined && (same === undefined || bySeverity(other, same) < 0))
       this.#repeater.onOther({ trial: met, history: met, symptom: other, ran, isDelayed });
-      // A run that has ended before its first fault says nothing about the trial.
-      if (met.length < trial.length) return isRestart ? undefined : this.#restarts.run(() => this.#run(trial, true));
-    }
+    // A run that has ended before its first fault says nothing about the trial.
+    if (same === undefined && met.length < trial.length)
+      return isRestart ? undefined : this.#restarts.run(() => this.#run(trial, true));
     // A failure before the fault counts for the trial without faults.
     const record = this.#recordOf(met);
     const failure = same && { symptom: same, ran, isDelayed, failures: record.failures + 1, isRepeated: true };

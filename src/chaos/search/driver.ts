@@ -1,7 +1,8 @@
 /** What the engine needs from the code that runs the trials of one phase. Pure. */
 import { causesOf } from '../evidence/causes.ts';
 import type { Deadline } from './deadline.ts';
-import type { FindingListener } from './findings.ts';
+import type { Dispatcher, RunnableJob } from './dispatcher.ts';
+import type { FindingList } from './finding-list.ts';
 import type { Lab, Ran } from './lab.ts';
 import type { TrialLedger } from './ledger.ts';
 import type { Entry, Phase } from './phase.ts';
@@ -21,11 +22,14 @@ export interface Turn {
 
 export interface DriverOptions {
   readonly lab: Lab;
+  readonly dispatcher: Dispatcher;
+  /** The search is about a Raft, and no application calls any of its clusters. */
+  readonly testsOnlyRaft?: boolean;
   /** Where the lab records its runs. */
   readonly violations: Violations;
   readonly deadline: Deadline;
   readonly selection: TrialSelection;
-  readonly listener: FindingListener;
+  readonly list: FindingList;
   /** The scenarios of earlier findings. */
   readonly saved?: Pick<SavedFindings, 'fileWith' | 'seeds'>;
   /** Is called whenever the phase has planned trials, with the lines for the user. */
@@ -43,6 +47,10 @@ export interface Driver {
   hasWork(tier: Tier): boolean;
   /** Resolves, or rejects, when all its stacks have ended. */
   work(turn: Turn): Promise<void>;
+  /** Returns the job that the phase would run next, or null. */
+  nextJob?(): RunnableJob | null;
+  /** Adds a trial for the time that the planned ones leave. Returns false if there is none. */
+  improvise?(): boolean;
   /** Names the essential work that is left, apart from trials. */
   unfinished(): readonly string[];
   /** Estimates the time for these trials. The default is all essential work that is left. */

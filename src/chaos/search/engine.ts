@@ -5,29 +5,26 @@ import { messageOf } from '../../base/thrown.ts';
 import { type Consistency, consistencies } from '../history/workloads/history.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { BatchDriver } from './batch-driver.ts';
+import { Dispatcher, type RunnableJob } from './dispatcher.ts';
 import { type Driver, type DriverOptions, type Tier, tiers } from './driver.ts';
-import type { FindingListener } from './findings.ts';
-import { Interleaving } from './interleaving.ts';
-import type { Drive, Purpose, Ran, Script } from './lab.ts';
+import { FindingList, type FindingListener } from './finding-list.ts';
+import type { Drive, Lab, Purpose, Ran, Script } from './lab.ts';
 import { LiveDriver } from './live-driver.ts';
-import type { Entry, Failure, Phase } from './phase.ts';
+import type { Entry, Phase } from './phase.ts';
 import { withLaterRun } from './reach.ts';
-import type { Finding } from './result.ts';
 import { checkSideBySide, type JobLimit, type SideBySide } from './side-by-side.ts';
 import { addRun, noTotals } from './totals.ts';
 import { type Verdict, verdictOf } from './verdict.ts';
 
-export interface EngineOptions extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'saved'> {
+export interface EngineOptions
+  extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'saved' | 'testsOnlyRaft'> {
   /** The lab's limit. Unless it is absent or 1, the engine checks that two stacks work side by side. */
   readonly jobLimit?: JobLimit;
-  /** The search ends when so many findings have been confirmed. */
+  /** No trial starts once there are so many findings. */
   readonly findingsMax?: number | undefined;
   /** In the order of their turns. */
   readonly phases: readonly Phase[];
-  /**
-   * Present for a Raft that no application calls. Its phases take no turns, but are interleaved, so all must be batch
-   * phases. The function runs the surveys between the first trials, and resolves to the phases that they have planned.
-   */
+  /** Runs the surveys between the first trials, and resolves to the batch phases that they have planned. */
   readonly survey?: (() => Promise<readonly Phase[]>) | undefined;
   /** What the run without faults has shown. */
   readonly topology: ReportedTopology;
@@ -44,45 +41,44 @@ export interface EngineListener extends FindingListener {
   weakened?(consistency: Consistency): void;
 }
 
+/** A guess at how long the surveys take, with the essential trials that they plan. */
+const surveyedMs = 45_000;
+
 export class SearchEngine {
   topology: ReportedTopology;
   readonly #options: EngineOptions;
   readonly #driverOptions: DriverOptions;
   #drivers: readonly (BatchDriver | LiveDriver)[];
-  /** Whether `#drivers` is complete. */
-  #isSurveyed: boolean;
-  readonly #found = new Map<Finding, Failure>();
+  /** `#drivers` is complete once this is `done`. */
+  #survey: 'waiting' | 'running' | 'done';
+  readonly #list: FindingList;
+  readonly #dispatcher: Dispatcher;
   readonly #errors: string[] = [];
   #totals = noTotals;
   #active: Driver | undefined;
   #isPlanned = false;
   #consistency: Consistency = 'linearizable';
-  /** Undefined until a driver first asks for room. */
+  /** Undefined until the first job that could run beside another. */
   #sideBySide: SideBySide | undefined;
 
   constructor(options: EngineOptions) {
-    const { phases, topology, listener } = options;
+    const { phases, topology, listener, deadline } = options;
     this.#options = options;
     this.topology = topology;
-    this.#isSurveyed = options.survey === undefined;
+    this.#survey = options.survey === undefined ? 'done' : 'waiting';
+    if (options.testsOnlyRaft) deadline.dropOvertime();
+    const lab: Lab = {
+      room: () => options.lab.room(),
+      run: (script, purpose, drive) => this.#run(script, purpose, drive),
+    };
+    this.#list = new FindingList(listener, deadline, options.findingsMax);
+    this.#dispatcher = new Dispatcher(lab, deadline);
     this.#driverOptions = {
       ...options,
-      lab: {
-        hasRoom: (mostlyWaits) => this.#hasRoom(mostlyWaits),
-        run: (script, purpose, drive) => this.#run(script, purpose, drive),
-      },
+      lab,
+      list: this.#list,
+      dispatcher: this.#dispatcher,
       onPlan: (lines) => this.#onPlan(lines),
-      listener: {
-        sighted: (failure, phase) => listener.sighted(failure, phase),
-        recall: (failure, phase) => listener.recall?.(failure, phase),
-        hasEnough: () => this.#hasEnough,
-        found: (failure, phase) => {
-          const finding = listener.found(failure, phase);
-          this.#found.set(finding, failure);
-          if (this.#hasEnough) options.deadline.expire();
-          return finding;
-        },
-      },
     };
     this.#drivers = phases.map((phase) => this.#driverOf(phase));
   }
@@ -90,11 +86,6 @@ export class SearchEngine {
   #driverOf(phase: Phase): BatchDriver | LiveDriver {
     const options = this.#driverOptions;
     return phase.type === 'batch' ? new BatchDriver(phase, options) : new LiveDriver(phase, options);
-  }
-
-  get #hasEnough(): boolean {
-    const failing = [...this.#found.keys()].filter(({ isNote, repeated }) => !isNote && repeated);
-    return failing.length >= (this.#options.findingsMax ?? Number.POSITIVE_INFINITY);
   }
 
   status(): string {
@@ -119,9 +110,13 @@ export class SearchEngine {
       if (isHopeless) this.#errors.push('no fault was tried, because the run without faults has failed');
       else await this.#planBatches();
       if (failed !== undefined && symptom !== undefined) driver?.followUpStart(failed, symptom);
-      if (!isHopeless) await (this.#options.survey === undefined ? this.#takeTurns() : this.#interleave());
+      const triesFaults = () => !isHopeless && this.#options.testsOnlyRaft === true;
+      if (!isHopeless && !triesFaults()) await this.#takeTurns();
+      await this.#dispatcher.run({
+        jobs: () => (triesFaults() ? this.#jobs() : []),
+        improvise: () => triesFaults() && this.#drivers.some((one: Driver) => one.improvise?.()),
+      });
       for (const driver of this.#drivers) if (driver instanceof LiveDriver) driver.reportUnconfirmed();
-      await driver?.finish();
     } catch (error) {
       this.#errors.push(messageOf(error));
     }
@@ -130,16 +125,16 @@ export class SearchEngine {
   /** `qualifiers` are those that the engine cannot know: of the user's file, the stack and its topology. */
   verdict(qualifiers: readonly Qualifier[] = [], policy = lenientPolicy): Verdict {
     const { deadline, selection, violations } = this.#options;
-    const findings = [...this.#found.keys()];
+    const findings = this.#list.records.map(({ finding }) => finding);
     const sideBySide = this.#sideBySide;
     const stops = [
       ...this.#errors,
       ...(deadline.isInterrupted ? ['interrupted'] : []),
-      ...(this.#hasEnough ? ['ended by --max-findings'] : []),
+      ...(this.#list.hasEnough ? ['ended by --max-findings'] : []),
     ];
     return verdictOf({
       drivers: this.#drivers,
-      found: this.#found,
+      found: this.#list.records,
       totals: this.#totals,
       deadline,
       shard: selection.shard,
@@ -159,50 +154,53 @@ export class SearchEngine {
     });
   }
 
-  /** Only the active driver, or the interleaving, calls this, and awaits each call. */
-  async #hasRoom(mostlyWaits?: boolean): Promise<boolean> {
-    const { lab, jobLimit, violations } = this.#options;
-    if (this.#sideBySide === undefined && jobLimit !== undefined && jobLimit.jobs !== 1) {
-      // These runs bypass `#run`: a stale read that two copies cause each other must not weaken the consistency.
-      this.#sideBySide = await checkSideBySide(lab, jobLimit, violations);
-      this.#followUp(this.#sideBySide);
-    }
-    return lab.hasRoom(mostlyWaits);
+  #jobs(): readonly RunnableJob[] {
+    // It also runs after the deadline, because its phases then say what a pass lacks.
+    const survey: RunnableJob = { priority: 'survey', expectedMs: surveyedMs, run: () => this.#addSurveyedPhases() };
+    const ofDrivers = this.#drivers.flatMap((driver) => this.#jobOf(driver) ?? []);
+    return [...ofDrivers, ...(this.#survey === 'waiting' ? [survey] : [])].map((job) => this.#afterSideBySide(job));
   }
 
-  #followUp(sideBySide: SideBySide): void {
-    const { listener } = this.#options;
+  #jobOf(driver: Driver): RunnableJob | null {
+    const job = driver.nextJob?.() ?? null;
+    if (job === null) return null;
+    return {
+      ...job,
+      run: (share) => {
+        this.#active = driver;
+        return job.run(share);
+      },
+    };
+  }
+
+  /** The first job that could run beside another gives its place to the check that two stacks work side by side. */
+  #afterSideBySide(job: RunnableJob): RunnableJob {
+    const { jobLimit, deadline } = this.#options;
+    const isKnown = this.#sideBySide !== undefined || jobLimit === undefined || jobLimit.jobs === 1;
+    if (isKnown || job.isExclusive || deadline.leftForStepsMs() === 0) return job;
+    return { ...job, isExclusive: true, run: () => this.#checkSideBySide(jobLimit) };
+  }
+
+  async #checkSideBySide(jobLimit: JobLimit): Promise<void> {
+    const { lab, violations, listener } = this.#options;
+    // These runs bypass `#run`: a stale read that two copies cause each other must not weaken the consistency.
+    const sideBySide = await checkSideBySide(lab, jobLimit, violations);
+    this.#sideBySide = sideBySide;
     if (sideBySide.type === 'disturbed') listener.note(sideBySide.text);
     if (sideBySide.type === 'unexplained') listener.note(`! ${sideBySide.text}`);
-    if (sideBySide.type === 'fails-alone' && this.#active instanceof BatchDriver) {
+    if (sideBySide.type === 'fails-alone') {
       this.#weaken(sideBySide.ran);
-      this.#active.followUpStart(sideBySide.ran, sideBySide.symptom);
+      this.#drivers.findLast((one) => one instanceof BatchDriver)?.followUpStart(sideBySide.ran, sideBySide.symptom);
     }
-  }
-
-  async #interleave(): Promise<void> {
-    const drivers = () => this.#drivers.filter((driver) => driver instanceof BatchDriver);
-    const activate = (driver: BatchDriver) => {
-      this.#active = driver;
-      this.#options.deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
-    };
-    for (const driver of drivers().slice(-1)) activate(driver);
-
-    await new Interleaving({
-      deadline: this.#options.deadline,
-      drivers,
-      hasRoom: (mostlyWaits) => this.#hasRoom(mostlyWaits),
-      survey: () => this.#addSurveyedPhases(),
-      onStart: activate,
-    }).run();
   }
 
   async #addSurveyedPhases(): Promise<void> {
+    this.#survey = 'running';
     const phases = (await this.#options.survey?.()) ?? [];
     const added = phases.map((phase) => this.#driverOf(phase));
     for (const driver of added) await driver.plan(this.topology);
     this.#drivers = [...added, ...this.#drivers];
-    this.#isSurveyed = true;
+    this.#survey = 'done';
     this.#onPlan([]);
   }
 
@@ -225,8 +223,9 @@ export class SearchEngine {
       // The end of a turn costs a stack, so a phase goes on if no other phase waits.
       const isAlone = this.#drivers.every((other) => other === driver || !other.hasWork('planned'));
       this.#active = driver;
-      if (driver instanceof BatchDriver)
-        deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
+      const { jobLimit } = this.#options;
+      if (driver instanceof BatchDriver && !this.#sideBySide && jobLimit && jobLimit.jobs !== 1)
+        await this.#checkSideBySide(jobLimit);
       await driver.work({ tier: isAlone ? 'improvised' : tier, isOver: () => deadline.leftMs() <= reservedMs });
     }
   }
@@ -252,7 +251,7 @@ export class SearchEngine {
   #onPlan(lines: readonly string[]): void {
     const { listener } = this.#options;
     for (const line of lines) listener.note(line);
-    if (this.#isPlanned || !this.#isSurveyed || !this.#drivers.every(({ isPlanned }) => isPlanned)) return;
+    if (this.#isPlanned || this.#survey !== 'done' || !this.#drivers.every(({ isPlanned }) => isPlanned)) return;
     this.#isPlanned = true;
     listener.planned();
   }

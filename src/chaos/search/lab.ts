@@ -6,7 +6,7 @@ import { decidedMs, type Symptom } from './symptom.ts';
 
 /**
  * Why steps are run. A `trial` ends as soon as it has recovered, and a `long-trial` also waits for late harm. A
- * `repetition` gets the next free slot, and waits to see whether a late probe comes back. A `baseline` has no deadline.
+ * `repetition` waits to see whether a late probe comes back. A `baseline` has no deadline.
  */
 export type Purpose = 'baseline' | 'trial' | 'long-trial' | 'repetition';
 
@@ -51,14 +51,14 @@ export type Snapshot = (violation: CheckReport | null) => Ran;
 /** Replaces the steps of a script, and resolves to a script that repeats what it has done. */
 export type Drive = (stack: LiveStack, snapshot: Snapshot) => Promise<Script>;
 
+/** Which stack may start beside the running ones. One that mostly waits needs no idle CPU time. */
+export type Room = 'any' | 'mostly-waiting' | 'none';
+
 export interface Lab {
-  /** Resolves to null if an interruption or the deadline ends the run before its verdict. */
+  /** Starts at once. Resolves to null if an interruption or the deadline ends the run before any check has failed. */
   run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null>;
-  /**
-   * Waits a moment, and resolves to whether another stack may start beside the running ones. A stack that
-   * `mostlyWaits` needs no idle CPU time.
-   */
-  hasRoom(mostlyWaits?: boolean): Promise<boolean>;
+  /** Waits for at least one turn of the event loop, in which a run that has ended can queue its repetition. */
+  room(): Promise<Room>;
 }
 
 export interface Ran {

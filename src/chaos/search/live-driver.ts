@@ -65,7 +65,7 @@ export class LiveDriver implements Driver {
   #repeatInPlace: RepeatInPlace | null = null;
 
   constructor(phase: LivePhase, options: DriverOptions) {
-    const { lab, deadline, selection, listener, violations } = options;
+    const { lab, deadline, selection, list, violations } = options;
     this.phase = phase;
     this.#hasWatched = phase.watch === undefined;
     this.#options = options;
@@ -78,12 +78,8 @@ export class LiveDriver implements Driver {
         const ran = this.problem === null ? await lab.run(phase.scriptOf(trial), 'repetition') : null;
         return ran?.result.outcome === 'inconclusive' && !this.#hasStarted(ran) ? null : ran;
       });
-    this.#findings = new Findings(
-      { phase, repeat, hasTime: () => deadline.leftMs() > 0 },
-      this.ledger,
-      listener,
-      violations,
-    );
+    const hasTime = () => deadline.leftForShrinkingMs() > 0;
+    this.#findings = new Findings({ phase, repeat, hasTime, ledger: this.ledger, list, violations });
   }
 
   get problem(): string | null {

@@ -159,7 +159,7 @@ export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
   isShort(entry: Entry<Move>): boolean;
   /** Returns from how many of these trials the run has recovered, by this time or at all. */
   completedIn(ran: Ran, batch: readonly Entry<Move>[], byMs?: number): number;
-  /** Whether repetitions must leave time for it, as for an essential trial. */
+  /** Whether the search must say so if it has no time for it. */
   isImportant?(entry: Entry<Move>): boolean;
   /** Whether a search of a Raft runs it before all trials of other phases that are not essential. */
   comesEarly?(entry: Entry<Move>): boolean;

@@ -33,7 +33,7 @@ import { parseScenario } from '../scenario/parse.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { isSlowToStop } from '../slow-stop.ts';
 import type { Deadline } from './deadline.ts';
-import type { Drive, Lab, Purpose, Ran, Script } from './lab.ts';
+import type { Drive, Lab, Purpose, Ran, Room, Script } from './lab.ts';
 import { Slots } from './slots.ts';
 import { consistencyOf, type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
@@ -87,17 +87,19 @@ export class ProcessLab implements Lab {
     this.#options = options;
     this.#deadline = deadline;
     this.subject = options.subject;
-    this.slots = new Slots(options.jobs, deadline.signalFor('repetition'));
+    this.slots = new Slots(options.jobs);
   }
 
-  hasRoom(mostlyWaits = false): Promise<boolean> {
-    return this.slots.hasRoom(mostlyWaits);
+  room(): Promise<Room> {
+    return this.slots.room();
   }
 
   /** After an interruption, a run may go on stopping while the search writes its report. It keeps this process alive. */
-  async run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
-    const running = this.slots.use(purpose === 'repetition', () => this.#run(script, purpose, drive));
-    return (await isSlowToStop(running, this.#options.interrupted)) ? null : running;
+  run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
+    return this.slots.use(async () => {
+      const running = this.#run(script, purpose, drive);
+      return (await isSlowToStop(running, this.#options.interrupted)) ? null : running;
+    });
   }
 
   async #run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
@@ -117,15 +119,18 @@ export class ProcessLab implements Lab {
     const result = await (drive === undefined
       ? this.#runInChild(stack, script, purpose)
       : this.#runHere(stack, script, drive));
-    if (result === null || (signal.aborted && result.outcome === 'inconclusive')) return null;
+    if (result === null) return null;
+    const symptoms = symptomsOf(result);
+    if (signal.aborted && result.outcome === 'inconclusive' && symptoms.length === 0) return null;
     const [firstStep] = result.steps;
     if (firstStep !== undefined) this.#deadline.startupMs = firstStep.startMs - result.startMs;
     this.slots.startupMs = this.#deadline.startupMs;
-    const logs = purpose === 'baseline' || result.outcome === 'failed' ? redactor.redact(logsIn(folder, result)) : [];
+    const hasFailed = result.outcome === 'failed' || symptoms.length > 0;
+    const logs = purpose === 'baseline' || hasFailed ? redactor.redact(logsIn(folder, result)) : [];
     const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.length > 0;
     if (!isKept) rmSync(folder, { recursive: true });
     const consistency = script.consistency ?? subject.consistency ?? consistencyOf(subject.scenario);
-    const ran = { result, symptoms: symptomsOf(result), consistency, logs, evidence: isKept ? folder : null };
+    const ran = { result, symptoms, consistency, logs, evidence: isKept ? folder : null };
     this.violations.record(ran, purpose);
     return ran;
   }

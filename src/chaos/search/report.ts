@@ -1,6 +1,7 @@
 /** The report of a search: one HTML page that begins with the findings, and a summary for the page of a job. Pure. */
 
 import { basename } from 'node:path';
+import { firstOf } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { qualifierLine } from '../../base/qualifier.ts';
@@ -26,6 +27,7 @@ const meanings = {
   inconclusive: 'inconclusive',
   'not-tried': 'not tried',
 } as const;
+const otherTrialsMax = 5;
 const legend = html`<p class="note">✓ survived · ✗ failed · ? inconclusive · – not tried</p>`;
 
 const style = `
@@ -67,10 +69,10 @@ export function explorationHtml(result: Exploration): string {
 </header>
 <main>
 ${output.length === 0 ? null : html`<h2>The run without faults</h2><pre>${output.join('\n')}</pre>`}
-${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, at) => findingSection(finding, at, trials))}`}
+${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map(findingSection)}`}
 ${commits.length === 0 ? null : html`<pre>${commits.join('\n')}</pre>`}
 ${result.questions === undefined ? null : html`<h2>Open questions</h2>${result.questions.map((question) => html`<pre>${questionText(question)}</pre>`)}`}
-${result.notes === undefined ? null : html`<h2>Notes</h2>${result.notes.map((note, at) => findingSection(note, findings.length + at, trials))}`}
+${result.notes === undefined ? null : html`<h2>Notes</h2>${result.notes.map((note, at) => findingSection(note, findings.length + at))}`}
 ${qualifiers.length === 0 ? null : html`<h2>Warnings and hints</h2>${qualifiers.map((item) => html`<pre>${qualifierLine(item)}</pre>`)}`}
 ${result.actions?.map((sequence) => html`<h2>The calls of ${actionPhrase(sequence.action)}</h2>${callDiagram(sequence)}${callGrid(sequence, trials)}${legend}`) ?? null}
 ${singlesSection(trials.filter(({ phase }) => phase === 'single'))}
@@ -96,11 +98,9 @@ ${legend}
 <div class="aims">${sections}</div>`;
 }
 
-function findingSection(finding: Finding, at: number, trials: readonly TrialResult[]): Markup {
+function findingSection(finding: Finding, at: number): Markup {
   const { title, detail, faults, file, evidence } = finding;
-  const alike = trials.flatMap((trial) =>
-    trial.finding === file && trial.faults !== faults && !trial.call ? trial.faults : [],
-  );
+  const alike = namedTrials(finding);
   const cause = causeLines(finding);
   const whole = [...(finding.diagram ?? []), ...(finding.disk ?? [])];
   return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
@@ -149,7 +149,11 @@ function linked(evidence: string | null, content: Content): Content {
 /** The text is indented as code, in which nothing that a program has printed can become markup. */
 export function explorationMarkdown(result: Exploration): string {
   const { project, outcome, learned, summary, findings, notes = [] } = result;
-  const found = [...findings, ...notes].flatMap((finding) => [findingLine(finding), ...detailLines(finding)]);
+  const found = [...findings, ...notes].flatMap((finding) => [
+    findingLine(finding),
+    ...detailLines(finding),
+    ...otherTrialsLines(finding),
+  ]);
   const text = plainText(
     [
       `${project}: ${learned}`,
@@ -181,7 +185,7 @@ export function inconclusiveLines({ trials, findings }: Pick<Exploration, 'trial
   );
 }
 
-/** Explains the first failure again, because the progress and the gaps have pushed it off the screen. */
+/** Explains the worst failure again, because the progress and the gaps have pushed it off the screen. */
 export function failureLines({ findings }: Pick<Exploration, 'findings'>): readonly string[] {
   const finding = findings.find(({ outcome }) => outcome === 'failed');
   return finding === undefined ? [] : ['', `Failure: ${finding.title}`, ...detailLines(finding)];
@@ -200,7 +204,10 @@ export function closingLines(
     outcome === 'inconclusive' ? 'not confirmed' : isKnown ? 'still fails' : 'found';
   return [
     ...commitLines(result),
-    ...findings.map((finding) => `${labelOf(finding)}: ${finding.title}  ${finding.file}`),
+    ...findings.flatMap((finding) => [
+      `${labelOf(finding)}: ${finding.title}  ${finding.file}`,
+      ...otherTrialsLines(finding),
+    ]),
     ...questions.map((question) => questionText(question, format)),
     ...(failed === '' ? [] : [`next: fix the application until this passes: clusterctl chaos run ${failed}`]),
     ...(unconfirmed === '' ? [] : [`next: see whether this fails again: clusterctl chaos run ${unconfirmed}`]),
@@ -212,8 +219,25 @@ function questionText(question: Question, format = answersLine): string {
   return `? ${questionLines(question, format).join('\n  ')}`;
 }
 
-export function findingLine(finding: Finding): string {
-  return `${finding.isNote ? 'note:' : trialMarks[finding.outcome]} ${finding.title}  ${rateText(finding)}  ${finding.isKnown ? 'known: ' : ''}${finding.file}`;
+/** The table of an action's calls has the trials of a finding at a call. */
+function namedTrials({ calls, otherTrials = [] }: Finding): readonly string[] {
+  return calls === undefined ? otherTrials : [];
+}
+
+function otherTrialsLines(finding: Finding): readonly string[] {
+  const quoted = namedTrials(finding).map((faults) => `"${faults}"`);
+  return quoted.length === 0 ? [] : [`  also seen with ${firstOf(quoted, otherTrialsMax)}`];
+}
+
+export function findingLine(finding: Finding, mark = finding.isNote ? 'note:' : trialMarks[finding.outcome]): string {
+  return `${mark} ${finding.title}  ${rateText(finding)}  ${finding.isKnown ? 'known: ' : ''}${finding.file}`;
+}
+
+/** Returns what the repetitions have changed in a finding that was printed as `shown`. */
+export function updateLines(finding: Finding, shown: Finding): readonly string[] {
+  if (findingLine(finding) === findingLine(shown)) return [];
+  const isOtherCause = finding.faults !== shown.faults || finding.hint !== shown.hint;
+  return [findingLine(finding, 'updated:'), ...(isOtherCause ? detailLines(finding) : [])];
 }
 
 /** Returns the indented lines below the title of a finding. */

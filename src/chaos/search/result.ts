@@ -12,6 +12,7 @@ import { questionLines } from '../result/write-comparison.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
 import { calledBy, type Topology } from '../topology.ts';
 import type { Explanation } from './cause.ts';
+import type { Severity } from './symptom.ts';
 import { type CheckCounts, countsLine, type Totals } from './totals.ts';
 
 export interface Exploration extends Totals {
@@ -39,6 +40,7 @@ export interface Exploration extends Totals {
   readonly enoughMs?: number;
   /** The run without faults, and a failed run for each finding. */
   readonly scenarios: readonly ScenarioResult[];
+  /** The worst first. */
   readonly findings: readonly Finding[];
   /** The failures that do not change the outcome. Absent if there are none. */
   readonly notes?: readonly Finding[];
@@ -52,9 +54,12 @@ export interface Exploration extends Totals {
 export interface Finding extends Explanation {
   readonly title: string;
   readonly outcome: Outcome;
+  readonly severity: Severity;
   readonly check: string;
   readonly detail: string;
   readonly faults: string;
+  /** The faults of the other trials that have failed alike. Absent if there are none. */
+  readonly otherTrials?: readonly string[];
   readonly hint?: string | undefined;
   readonly runs: number;
   readonly failures: number;

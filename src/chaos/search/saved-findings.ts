@@ -8,7 +8,8 @@ import { tryOr } from '../../base/try-or.ts';
 import { scenarioProblems } from '../runner/lint/lint.ts';
 import { folderOf } from '../runner/options/run-options.ts';
 import { readScenarioFile, type ScenarioFile } from '../scenario-file.ts';
-import type { Lab, Script, WrittenStep } from './lab.ts';
+import type { Replay } from './finding-list.ts';
+import type { Script, WrittenStep } from './lab.ts';
 import type { Failure, Phase } from './phase.ts';
 import { type Additions, type Subject, scenarioText } from './subject.ts';
 
@@ -24,14 +25,12 @@ const incidentalKeys = ['seed', 'rounds', 'cwd', 'awaitCalls', 'awaitEtcd', 'pas
 
 export class SavedFindings {
   readonly #subject: Subject;
-  readonly #lab: Pick<Lab, 'run'>;
   readonly #saved: readonly Saved[];
   readonly #replayed = new WeakMap<Failure, string>();
 
   /** Reads the folder once. A file that is not a valid scenario of this project cannot stand for a finding. */
-  constructor(folder: string, subject: Subject, lab: Pick<Lab, 'run'>) {
+  constructor(folder: string, subject: Subject) {
     this.#subject = subject;
-    this.#lab = lab;
     this.#saved = tryOr(() => readdirSync(folder), [])
       .filter((name) => /\.ya?ml$/.test(name))
       .map((name) => tryOr(() => readScenarioFile(join(folder, name)), null))
@@ -57,9 +56,7 @@ export class SavedFindings {
   }
 
   /** Runs the scenarios with the same cause but other steps, because their bug may have been fixed since. */
-  async replay(failure: Failure, phase: Phase): Promise<void> {
-    // The stack of a live phase is still running, and may share its data with a second stack.
-    if (phase.type === 'live') return;
+  async replay(failure: Failure, phase: Phase, run: Replay): Promise<void> {
     const { actions, setup } = this.#subject.scenario;
     for (const saved of this.#saved.filter((other) => hasComment(other, causeLine(failure, phase)))) {
       const script = {
@@ -71,7 +68,7 @@ export class SavedFindings {
       if (this.fileOf(failure, phase) !== undefined || !this.#having(script).includes(saved)) continue;
       // The project may have changed since, as when a process has become a service.
       if ((await scenarioProblems(saved.scenario, saved.file, this.#subject.flags)).length > 0) continue;
-      const ran = await this.#lab.run(script, 'repetition');
+      const ran = await run(script);
       if (ran?.symptoms.some(({ key }) => key === failure.symptom.key)) this.#replayed.set(failure, saved.file);
     }
   }

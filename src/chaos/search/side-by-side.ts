@@ -21,6 +21,8 @@ export type SideBySide =
 /** How many stacks may run at once. Null leaves the limit to idle CPU time. */
 export interface JobLimit {
   jobs: number | null;
+  /** How many stacks that mostly wait can be expected to run at once. */
+  readonly capacity?: number;
 }
 
 const script = { steps: [recovered] };
@@ -36,7 +38,7 @@ export async function checkSideBySide(lab: Lab, limit: JobLimit, violations: Vio
   limit.jobs = 1;
   if (!pair.some(({ symptoms }) => symptoms.some(mayBeBug))) return disturbed(pair, violations);
 
-  // As many runs as the pair had, so that a rare bug gets the same chance. A repetition waits for the only job.
+  // As many runs as the pair had, so that a rare bug gets the same chance.
   let worksAlone = true;
   for (let run = 0; run < copies; run++) {
     const ran = await lab.run(script, 'repetition');

@@ -1,12 +1,13 @@
 /** Limits concurrent runs to a fixed number, or else by idle CPU time. */
 import { totalmem } from 'node:os';
-import { pause } from '../../base/pause.ts';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { idleShare, sampleCpu } from '../../base/system/cpu.ts';
+import type { Room } from './lab.ts';
 
 /** At most one run starts in this time, so that the next sample includes its start. */
 const sampleMs = 250;
 const idleShareMin = 0.3;
-/** The minimum number of concurrent runs, even on a busy machine, and of additional urgent runs. */
+/** The minimum number of concurrent runs, even on a busy machine. */
 const jobsMin = 2;
 /** The same for runs that mostly wait. */
 const waitingJobsMin = 5;
@@ -20,56 +21,38 @@ export class Slots {
   /** How long the last run took to start. It needs CPU time for that long, even if it then only waits. */
   startupMs = 0;
   #lastStartMs = Number.NEGATIVE_INFINITY;
-  readonly #signal: AbortSignal;
-  readonly #running = new Set<{ readonly isUrgent: boolean }>();
-  #lastUrgent = Promise.resolve();
-  #waiting = 0;
+  #running = 0;
 
-  /** Once `signal` aborts, nothing waits any more. */
-  constructor(jobs: number | null, signal: AbortSignal) {
+  constructor(jobs: number | null) {
     this.jobs = jobs;
-    this.#signal = signal;
   }
 
   get running(): number {
-    return this.#running.size;
+    return this.#running;
   }
 
-  /** Waits a moment unless nothing runs, and resolves to whether a run that is not urgent may start. */
-  async hasRoom(mostlyWaits = false): Promise<boolean> {
-    if (this.running + this.#waiting === 0) return true;
-    const isIdle = await this.#sample();
-    const isStarting = performance.now() < this.#lastStartMs + this.startupMs;
-    const floor = mostlyWaits && !isStarting && this.#hasMemory() ? waitingJobsMin : jobsMin;
-    return this.#waiting === 0 && (isIdle || this.running < (this.jobs ?? floor));
+  /** How many runs that mostly wait can be expected to run at once. */
+  get capacity(): number {
+    return this.jobs ?? Math.max(waitingJobsMin, this.#running);
   }
 
-  /** An urgent run waits for the next free slot. Any other starts at once, so call `hasRoom` first. */
-  async use<T>(isUrgent: boolean, run: () => Promise<T>): Promise<T> {
-    const slot = { isUrgent };
-    if (isUrgent) {
-      this.#waiting++;
-      this.#lastUrgent = this.#lastUrgent.then(async () => {
-        while (!this.#signal.aborted && !this.#hasUrgentSlot()) if (await this.#sample()) break;
-        this.#running.add(slot);
-        this.#waiting--;
-      });
-      await this.#lastUrgent;
-    } else this.#running.add(slot);
-    this.#lastStartMs = performance.now();
-    return run().finally(() => this.#running.delete(slot));
-  }
-
-  #hasUrgentSlot(): boolean {
-    if (this.jobs !== null) return this.running < this.jobs;
-    return [...this.#running].filter(({ isUrgent }) => isUrgent).length < jobsMin;
-  }
-
-  /** Resolves to whether idle CPU time allows another run. */
-  async #sample(): Promise<boolean> {
+  async room(): Promise<Room> {
+    await setImmediate();
+    if (this.#running === 0) return 'any';
     const before = sampleCpu();
-    await pause(sampleMs, this.#signal);
-    return this.jobs === null && this.#hasMemory() && idleShare(before, sampleCpu()) >= idleShareMin;
+    await setTimeout(sampleMs);
+    if (this.#running < (this.jobs ?? jobsMin)) return 'any';
+    if (this.jobs !== null || !this.#hasMemory()) return 'none';
+    if (idleShare(before, sampleCpu()) >= idleShareMin) return 'any';
+    const isStarting = performance.now() < this.#lastStartMs + this.startupMs;
+    return !isStarting && this.#running < waitingJobsMin ? 'mostly-waiting' : 'none';
+  }
+
+  /** Starts at once, so call `room` first. */
+  use<T>(run: () => Promise<T>): Promise<T> {
+    this.#running++;
+    this.#lastStartMs = performance.now();
+    return run().finally(() => this.#running--);
   }
 
   #hasMemory(): boolean {

@@ -1,21 +1,27 @@
 /** Says in which ways a run has failed, so that the failures of two runs can be compared. Pure. */
 
 import { raceTitles } from '../result/race.ts';
-import { type CheckResult, type ScenarioResult, spanOf } from '../result/result.ts';
+import { type CheckResult, concernOf, type FaultPeriod, type ScenarioResult, spanOf } from '../result/result.ts';
 import { comparisonKey } from '../result/write-comparison.ts';
 
 /** In the order in which one tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
+/** The worst first. `file-limit` is an exit under `limit --files`. */
+const severities = ['wrong-data', 'crash', 'no-progress', 'file-limit'] as const;
+export type Severity = (typeof severities)[number];
 /** How many leading words identify a forbidden line. Later words tend to be data. */
 const lineWords = 5;
 /** How many last words of a crash tell its cause from others. */
 const errorWords = 6;
+/** How long after its cause an exit may be noticed. */
+const exitDelayMs = 500;
 
 export interface Symptom
   extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes' | 'race' | 'stillHolds'> {
   /** The operations that contradict each other. */
   readonly witness?: CheckResult['witness'];
   readonly type: (typeof types)[number];
+  readonly severity: Severity;
   /** The name of the check that has failed. */
   readonly check: string;
   /** The process, the probe, or else the check. */
@@ -34,7 +40,7 @@ export interface Symptom
 }
 
 /** Returns the symptoms, the likeliest cause of the others first. */
-export function symptomsOf({ checks, steps, topology }: ScenarioResult): readonly Symptom[] {
+export function symptomsOf({ checks, steps, topology, faults = [] }: ScenarioResult): readonly Symptom[] {
   const recovery = { name: 'recovery', kind: 'recovery', subject: null, code: 'not-recovered' } as const;
   const waits = steps
     .filter(({ until }) => until === 'recovered')
@@ -43,7 +49,25 @@ export function symptomsOf({ checks, steps, topology }: ScenarioResult): readonl
   return [...checks, ...waits]
     .filter(({ outcome }) => outcome === 'failed')
     .map((check) => symptomOf(check, names))
-    .sort((a, b) => types.indexOf(a.type) - types.indexOf(b.type));
+    .map(
+      (symptom): Symptom =>
+        isAtFileLimit(symptom, faults) ? { ...symptom, severity: 'file-limit', manner: 'file-limit' } : symptom,
+    )
+    .sort((a, b) => types.indexOf(a.type) - types.indexOf(b.type) || bySeverity(a, b));
+}
+
+/** Sorts the worst first. */
+export function bySeverity(a: Pick<Symptom, 'severity'>, b: Pick<Symptom, 'severity'>): number {
+  return severities.indexOf(a.severity) - severities.indexOf(b.severity);
+}
+
+/** Many programs exit on purpose if they can open no file, so such an exit must not stand for another crash. */
+function isAtFileLimit({ process, when }: Symptom, faults: readonly FaultPeriod[]): boolean {
+  if (process === undefined || when === undefined) return false;
+  return faults.some(
+    ({ command, fromMs, toMs }) =>
+      command.startsWith(`limit ${process} --files`) && fromMs <= when.toMs && when.toMs <= toMs + exitDelayMs,
+  );
 }
 
 function symptomOf(
@@ -64,8 +88,10 @@ function symptomOf(
     line = '',
   } = result;
   const name = result.subject ?? 'app';
-  const symptom = (type: Symptom['type'], subject: string, says: string, key = says) => ({
+  const isAboutSafety = code !== null && concernOf({ kind, subject: name, code }) === 'safety';
+  const symptom = (type: Symptom['type'], subject: string, says: string, key = says): Symptom => ({
     type,
+    severity: type === 'crash' ? 'crash' : type === 'promise' && isAboutSafety ? 'wrong-data' : 'no-progress',
     check,
     subject,
     says,

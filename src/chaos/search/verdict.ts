@@ -13,8 +13,8 @@ import {
 import { severest } from '../result/result.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
+import type { FindingRecord } from './finding-list.ts';
 import { type Essential, hasRun, isTried, isUnchecked } from './ledger.ts';
-import type { Failure } from './phase.ts';
 import { type Exploration, type Finding, qualifierFields, sequencesText, type TrialResult } from './result.ts';
 import type { Shard } from './selection.ts';
 import type { Totals } from './totals.ts';
@@ -40,7 +40,7 @@ export type Verdict = Totals &
 
 interface Searched {
   readonly drivers: readonly Driver[];
-  readonly found: ReadonlyMap<Finding, Failure>;
+  readonly found: readonly Readonly<FindingRecord>[];
   readonly totals: Totals;
   readonly deadline: Deadline;
   readonly shard: Shard | undefined;
@@ -56,7 +56,7 @@ export const notReached = 'the search ended first';
 /** The detail of a trial whose stack has ended before its last checks. */
 export const notChecked = 'survived, but not checked for late damage';
 const namesMax = 3;
-/** Allows for a busier machine, and for the stacks that a change of turn costs. */
+/** Allows for a busier machine, and for the stacks that a change of phase costs. */
 const safetyFactor = 2;
 
 export function verdictOf({
@@ -69,8 +69,10 @@ export function verdictOf({
   qualifiers: given,
   policy,
 }: Searched): Verdict {
-  const findings = [...found.keys()].filter(({ isNote }) => !isNote);
-  const notes = [...found.keys()].filter(({ isNote }) => isNote);
+  const trials = drivers.flatMap(trialsOf);
+  const all = found.map(({ finding }) => withOtherTrials(finding, trials));
+  const findings = all.filter(({ isNote }) => !isNote);
+  const notes = all.filter(({ isNote }) => isNote);
   const entries = drivers.flatMap(({ ledger }) => ledger.entries).filter(({ exclusion }) => exclusion === undefined);
   const essentials = drivers.flatMap(({ ledger }) => ledger.essentials);
   const untried = essentials.filter((essential) => !essential.entries.some(isTried));
@@ -143,11 +145,18 @@ export function verdictOf({
     findings,
     ...(questions.length > 0 && { questions }),
     ...(notes.length > 0 && { notes }),
-    scenarios: [...found]
-      .filter(([{ isNote }]) => !isNote)
-      .map(([{ file }, { ran }]) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
-    trials: drivers.flatMap(trialsOf),
+    scenarios: found
+      .filter(({ finding }) => !finding.isNote)
+      .map(({ finding: { file }, failure: { ran } }) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
+    trials,
   };
+}
+
+function withOtherTrials(finding: Finding, trials: readonly TrialResult[]): Finding {
+  // A finding that has only one trial is that trial, whatever shrinking has made of its faults.
+  const own = trials.filter((trial) => trial.finding === finding.file);
+  const others = own.length < 2 ? [] : own.map(({ faults }) => faults).filter((faults) => faults !== finding.faults);
+  return others.length === 0 ? finding : { ...finding, otherTrials: [...new Set(others)] };
 }
 
 /** Returns the text of each blocker, and one text for all warnings that prevent a pass. */

@@ -1,6 +1,6 @@
 /** Writes the scenarios that a search has found, and its report. The functions throw file system errors. */
 
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -11,6 +11,7 @@ import { folderOf } from '../runner/options/run-options.ts';
 import { answersFlags } from '../scenario/answers.ts';
 import { writeDerivedScenario } from '../scenario-file.ts';
 import { explain } from './cause.ts';
+import { runsWanted } from './confirm.ts';
 import { findingOf } from './findings.ts';
 import type { Ran } from './lab.ts';
 import type { Failure, Phase } from './phase.ts';
@@ -29,34 +30,53 @@ interface FindingOptions {
   readonly baseline: Ran;
   /** The scenario that an earlier search has written for this failure. No other is written then. */
   readonly knownFile: string | undefined;
+  /** The last form of this finding, whose scenario is replaced. */
+  readonly previous: Finding | undefined;
 }
 
 export function writeFinding(
   failure: Failure,
   phase: Phase,
-  { subject, redactor, out, baseline, knownFile }: FindingOptions,
+  { subject, redactor, out, baseline, knownFile: sameFile, previous }: FindingOptions,
 ): Redacted<Finding> {
+  const knownFile = sameFile ?? (previous?.isKnown ? previous.file : undefined);
   const { writes } = failure.symptom;
   const finding = redactor.redact({
-    ...findingOf(failure, phase, (name) => knownFile ?? freeScenarioPath(out, name)),
+    ...findingOf(failure, phase, (name) => knownFile ?? previous?.file ?? freeScenarioPath(out, name)),
     ...(knownFile !== undefined && { isKnown: true as const }),
     ...explain(failure, baseline),
     ...(subject.isFromFlags && writes && { accept: answersFlags(writes.answers) }),
   });
-  if (knownFile !== undefined) return finding;
+  if (knownFile !== undefined) {
+    if (previous !== undefined) removeScenario(previous);
+    return finding;
+  }
+
   const additions = {
     ...findingScript(failure, phase),
     seed: failure.ran.result.seed,
     rounds: roundsFor(failure),
     ...headingOf(finding, subject, causeLine(failure, phase)),
   };
-  writeDerivedScenario(finding.file, scenarioText(subject, additions), subject);
+  // A full disk or a kill must not destroy the last form.
+  const file = previous === undefined ? finding.file : `${finding.file}.${process.pid}.new`;
+  writeDerivedScenario(file, scenarioText(subject, additions), subject);
+  if (previous !== undefined) renameSync(file, finding.file);
   return finding;
 }
 
-/** Returns how often a scenario that fails only sometimes must pass, so that luck explains that in under 5% of the cases. */
+/** Leaves the scenario of an earlier search alone. */
+export function removeScenario({ file, isKnown }: Finding): void {
+  if (!isKnown) rmSync(file, { force: true });
+}
+
+/**
+ * Returns how often a scenario that fails only sometimes must pass, so that luck explains that in under 5% of the cases.
+ * A missing repetition counts as passed, so a failure that was seen once gets 8 rounds.
+ */
 export function roundsFor({ runs, failures }: Pick<Failure, 'runs' | 'failures'>): number | undefined {
-  return failures < runs ? Math.ceil(Math.log(0.05) / Math.log(1 - failures / runs)) : undefined;
+  const rate = failures / Math.max(runs, runsWanted);
+  return rate < 1 ? Math.ceil(Math.log(0.05) / Math.log(1 - rate)) : undefined;
 }
 
 /** Creates the folder. The path has the first number that is free, so no scenario of an earlier search is lost. */

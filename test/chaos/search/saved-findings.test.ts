@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Lab } from '../../../src/chaos/search/lab.ts';
+import type { Replay } from '../../../src/chaos/search/finding-list.ts';
 import type { Failure, Phase } from '../../../src/chaos/search/phase.ts';
 import { causeLine, SavedFindings } from '../../../src/chaos/search/saved-findings.ts';
 import { scenarioText } from '../../../src/chaos/search/subject.ts';
@@ -26,7 +26,7 @@ it('does not replay a saved finding whose fault has become impossible', async ()
     const saved = scenarioText(subject, { steps, seed: 1, cwd: '.', comment: [causeLine(failure, phase)] });
     writeFileSync(join(folder, `${target}.yaml`), saved);
   }
-  const run = vi.fn<Lab['run']>().mockResolvedValue(null);
-  await new SavedFindings(folder, subject, { run }).replay(failure, phase);
+  const run = vi.fn<Replay>().mockResolvedValue(null);
+  await new SavedFindings(folder, subject).replay(failure, phase, run);
   expect(run.mock.calls.map(([{ steps }]) => steps)).toEqual([[{ fault: 'restart app' }]]);
 });

@@ -4,26 +4,23 @@ import { Slots } from '../../../src/chaos/search/slots.ts';
 
 vi.mock('../../../src/base/system/cpu.ts', () => ({ sampleCpu() {}, idleShare: () => 0 }));
 
-it('never overlaps runs with one job, and prefers the urgent ones', async () => {
-  const slots = new Slots(1, new AbortController().signal);
+it('has no room beside a run with one job', async () => {
+  const slots = new Slots(1);
   const trial = deferred();
-  const first = slots.use(false, () => trial.promise);
-  const seen: number[] = [];
-  const urgent = [1, 2].map(() => slots.use(true, async () => seen.push(slots.running)));
-  expect([await slots.hasRoom(), seen]).toEqual([false, []]);
+  const running = slots.use(() => trial.promise);
+  expect(await slots.room()).toBe('none');
   trial.resolve();
-  while (!(await slots.hasRoom()));
-  expect(seen).toEqual([1, 1]);
-  await Promise.all([first, ...urgent]);
+  await running;
+  expect(await slots.room()).toBe('any');
 });
 
 it('has room on a busy machine for a run that mostly waits, once the others have started', async () => {
-  const slots = new Slots(null, AbortSignal.abort());
+  const slots = new Slots(null);
   const trial = deferred();
-  const running = [1, 2].map(() => slots.use(false, () => trial.promise));
-  expect([await slots.hasRoom(false), await slots.hasRoom(true)]).toEqual([false, true]);
+  const running = [1, 2].map(() => slots.use(() => trial.promise));
+  expect(await slots.room()).toBe('mostly-waiting');
   slots.startupMs = 3_600_000;
-  expect(await slots.hasRoom(true)).toBe(false);
+  expect(await slots.room()).toBe('none');
   trial.resolve();
   await Promise.all(running);
 });

@@ -204,7 +204,7 @@ it('a search tells the violations of expect apart by their words, and not by num
   const causeOf = (body: string) => {
     const failure = { type: 'wrong', code: 'exit', message: '', body } as const;
     return phase.shrinking.causesOf(
-      { ...texts, type: 'promise', kind: 'command', code: 'expectation-unmet', failure },
+      { ...texts, type: 'promise', severity: 'no-progress', kind: 'command', code: 'expectation-unmet', failure },
       [],
     );
   };

@@ -44,19 +44,19 @@ describe('a bug without a fault', () => {
         : faults.some(({ command }) => command === 'kill all')
           ? [lostWrite]
           : [];
-    const { findings, scripts } = await simulateRaftSearch(defect, { startsBroken: true });
+    const { findings, files } = await simulateRaftSearch(defect, { startsBroken: true });
     expect(findings).toMatchObject([
       { check: 'linearizability', faults: '', failures: 3, hint: expect.stringContaining('consistency: eventual') },
       { check: 'lost writes', faults: 'kill all --for 1s' },
     ]);
-    expect(scripts.map(({ consistency }) => consistency)).toEqual(['linearizable', 'eventual']);
+    expect([...files.values()].map(({ consistency }) => consistency)).toEqual(['linearizable', 'eventual']);
   });
 });
 
 describe('a stale read under a fault', () => {
   it('is blamed on the fault during which it happened, and the trials before that have passed', async () => {
-    const { sightings, findings, trials, runs } = await simulateRaftSearch(during('--isolate'));
-    expect([sightings, findings]).toMatchObject([['partition --isolate leader, until a failover'], [{ failures: 3 }]]);
+    const { findings, trials, runs } = await simulateRaftSearch(during('--isolate'));
+    expect(findings).toMatchObject([{ faults: 'partition --isolate leader, until a failover', failures: 3 }]);
     expect(trials.slice(0, 4).map(({ outcome }) => outcome)).toEqual(['passed', 'passed', 'failed', 'passed']);
     expect(runs.filter(({ faults }) => faults.startsWith('kill leader,pause'))).toHaveLength(1);
   });

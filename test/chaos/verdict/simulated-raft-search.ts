@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import { pause } from '../../../src/base/pause.ts';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { SerialQueue } from '../../../src/base/serial-queue.ts';
 import { FaultPhase } from '../../../src/chaos/phases/faults/fault-phase.ts';
 import type { CheckReport, FaultPeriod, ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
@@ -12,6 +11,7 @@ import { SearchEngine } from '../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../src/chaos/search/findings.ts';
 import type { Lab, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
 import type { Phase } from '../../../src/chaos/search/phase.ts';
+import type { Finding } from '../../../src/chaos/search/result.ts';
 import { findingScript } from '../../../src/chaos/search/saved-findings.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
@@ -36,9 +36,12 @@ interface Options {
   /** The run without faults is given to the engine as failed. */
   readonly startsBroken?: boolean;
   readonly failedRunMs?: number;
-  /** These phases have their turns first. */
+  /** Replaces the fixed time of the steps. */
+  readonly durationMsOf?: (script: Script) => number;
+  readonly findingsMax?: number;
+  /** If present, the search also has an application, with these phases. */
   readonly earlier?: readonly Phase[];
-  /** If present, the phases are interleaved, and a survey plans these. */
+  /** A survey plans these phases. */
   readonly surveyed?: readonly Phase[];
   /** How many stacks run at once. The default is one. */
   readonly jobs?: number;
@@ -53,10 +56,11 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
   const scenario = scenarioOf('load: { workload: register, client: x }');
   const clock = new ManualClock({ startMs: 1 });
   const deadline = new Deadline(clock, forMs, new AbortController().signal);
-  const queue = new SerialQueue();
   const runs: { purpose: Purpose; faults: string; startMs: number; script: Script }[] = [];
-  const sightings: string[] = [];
-  const scripts: Script[] = [];
+  const lines: { text: string; atMs: number }[] = [];
+  const saves: (Finding & { atMs: number })[] = [];
+  const prints: (Finding & { atMs: number })[] = [];
+  const files = new Map<string, Script>();
   let current: Script['consistency'] = 'linearizable';
 
   const violations = new Violations();
@@ -80,9 +84,11 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
       number,
       steps: JSON.stringify(script.steps),
     }).map(judge);
-    const durationMs = (timed.length + 1) * stepMs + (checks.length > 0 ? failedRunMs : 0);
+    const stepsMs = options.durationMsOf?.(script) ?? (timed.length + 1) * stepMs;
+    const durationMs = stepsMs + (checks.length > 0 ? failedRunMs : 0);
     await pause(durationMs, deadline.signalFor(purpose), clock);
-    if (deadline.signalFor(purpose).aborted) return null;
+    const hasFailed = checks.length > 0 && clock.monotonicMs() >= startMs + stepsMs;
+    if (deadline.signalFor(purpose).aborted && !hasFailed) return null;
     const steps = timed.flatMap(({ step, toMs }) =>
       step['wait'] === 'recovered' ? { until: 'recovered', outcome: 'passed', endMs: toMs } : [],
     );
@@ -95,18 +101,13 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
 
   const never = new AbortController().signal;
   let running = 0;
-  const serialLab: Lab = {
-    run: (script, purpose) => queue.run(() => perform(script, purpose)),
-    hasRoom: () => queue.run(() => pause(1, never, clock)).then(() => true),
-  };
-  const parallelLab: Lab = {
+  const lab: Lab = {
     run(script, purpose) {
       running++;
       return perform(script, purpose).finally(() => running--);
     },
-    hasRoom: () => pause(250, never, clock).then(() => running < jobs),
+    room: () => pause(250, never, clock).then(() => (running < jobs ? 'any' : 'none')),
   };
-  const lab = jobs === 1 ? serialLab : parallelLab;
 
   const phase = new FaultPhase({
     scenario,
@@ -122,27 +123,29 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
     topology,
     selection: new TrialSelection(scenario.explore),
     lab,
+    testsOnlyRaft: earlier.length === 0,
+    findingsMax: options.findingsMax,
     ...(saved && { saved }),
     survey: surveyed && (() => lab.run({ steps: [{ wait: 'survey' }] }, 'trial').then(() => surveyed)),
     phases: [...earlier, phase],
     listener: {
-      note() {},
+      note: (text) => lines.push({ text, atMs: deadline.elapsedMs() }),
       planned() {},
       learned() {},
       weakened(consistency) {
         current = consistency;
       },
-      sighted(failure, { wording }) {
-        sightings.push(wording.faultsOf?.(failure) ?? '');
-        return () => {};
+      save(failure, of, previous) {
+        const finding = findingOf(failure, of, (name) => previous?.file ?? `${name}-${saves.length + 1}`);
+        saves.push({ ...finding, atMs: deadline.elapsedMs() });
+        files.set(finding.file, findingScript(failure, of));
+        return finding;
       },
-      found(failure, of) {
-        scripts.push(findingScript(failure, of));
-        return findingOf(failure, of, String);
-      },
+      found: (finding) => prints.push({ ...finding, atMs: deadline.elapsedMs() }),
+      withdraw: ({ file }) => files.delete(file),
     },
   });
   const first = startsBroken ? await clock.run(perform(phase.scriptOf([]), 'baseline')) : null;
   await clock.run(engine.search(first ?? undefined));
-  return { ...engine.verdict(), runs, sightings, scripts };
+  return { ...engine.verdict(), runs, lines, saves, prints, files, tookMs: deadline.elapsedMs() };
 }

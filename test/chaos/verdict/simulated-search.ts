@@ -21,7 +21,7 @@ import { scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { Deadline } from '../../../src/chaos/search/deadline.ts';
 import { SearchEngine } from '../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../src/chaos/search/findings.ts';
-import type { Drive, Lab, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
+import type { Drive, Lab, Purpose, Ran, Room, Script } from '../../../src/chaos/search/lab.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
 import { Violations } from '../../../src/chaos/search/violations.ts';
@@ -140,11 +140,10 @@ export async function simulateSearch(draw: SearchDraw) {
       note() {},
       planned() {},
       learned() {},
-      sighted: () => () => {},
-      async recall({ trial }, phase) {
-        if (draw.hasSideRuns && phase.type === 'batch') await lab.run(phase.scriptOf(trial), 'repetition');
+      async recall({ trial }, phase, replay) {
+        if (draw.hasSideRuns) await replay(phase.scriptOf(trial));
       },
-      found: (failure, phase) => findingOf(failure, phase, String),
+      save: (failure, phase) => findingOf(failure, phase, String),
     },
   });
   if (draw.hasSideRuns) await clock.run(lab.run({ steps: [{ wait: '1s' }] }, 'trial'));
@@ -193,8 +192,10 @@ class SimulatedLab implements Lab {
     deadline.startupMs = draw.startupMs;
   }
 
-  hasRoom(): Promise<boolean> {
-    return this.#last.then(() => true);
+  async room(): Promise<Room> {
+    await this.#last;
+    await pause(0, new AbortController().signal, this.#deadline.clock);
+    return 'any';
   }
 
   run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {

@@ -30,5 +30,6 @@ async function phasesOf({ request, lab, topology }: Search, spared: readonly str
   const isComplete = ofSnapshots?.result.steps.at(-1)?.action === 'pause';
   const disk = isComplete ? ofSnapshots.result.disks?.find(({ process }) => process === member?.process) : undefined;
   const disks = survey?.result.disks ?? [];
-  return [new PowerPhase(scenario, stores, disks, surveyPassBlockers(stores, survey), member && { ...member, disk })];
+  const snapshots = member && { ...member, disk, lackedTime: ofSnapshots === null };
+  return [new PowerPhase(scenario, stores, disks, surveyPassBlockers(stores, survey), snapshots)];
 }

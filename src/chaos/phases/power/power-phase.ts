@@ -28,6 +28,8 @@ export interface SnapshotSurvey {
   readonly process: string;
   readonly peers: readonly string[];
   readonly disk: DiskResult | undefined;
+  /** The search ended before that run did. */
+  readonly lackedTime?: boolean;
 }
 
 export class PowerPhase implements BatchPhase<Cut> {
@@ -80,12 +82,13 @@ export class PowerPhase implements BatchPhase<Cut> {
   }
 
   limits(): Limits {
+    const reason = this.#snapshots?.lackedTime
+      ? 'the search had no time to list those file calls: raise --for'
+      : 'the run that lists those file calls ended early';
     const unlisted =
       this.#snapshots === undefined || this.#snapshots.disk !== undefined
         ? []
-        : [
-            `${this.#snapshots.process} lost no power during a snapshot, because the run that lists those file calls ended early`,
-          ];
+        : [`${this.#snapshots.process} lost no power during a snapshot, because ${reason}`];
     const untested = qualifiersOf('untested', [...untestedGaps(this.#observed), ...unlisted]);
     return { qualifiers: [...qualifiersOf('not-covered', this.#passBlockers), ...untested] };
   }

@@ -52,6 +52,7 @@ export function powerWording({ explore }: Scenario): Wording<Cut> {
     },
 
     summary(entries: readonly Entry<Cut>[]): readonly string[] {
+      if (entries.length === 0) return [];
       const missed = entries.filter(({ hasMissed }) => hasMissed).length;
       const tried = `Tried ${entries.filter(isTried).length} of ${counted(entries.length, 'power failure')} at file calls`;
       return [`${tried}${missed === 0 ? '' : `; ${missed} more did not count`}.`];

@@ -1,5 +1,6 @@
 /** The search, with a lab in which a function stands for the application. */
 
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import {
   type CheckResult,
@@ -75,13 +76,15 @@ async function searched(application: Application, runsMax = 300, isInterrupted =
   const events: string[] = [];
   const deadline = new Deadline(new ManualClock(), 600_000, new AbortController().signal);
   deadline.leftMs = () => (runs >= runsMax ? 0 : 600_000);
+  deadline.leftForShrinkingMs = deadline.leftMs;
   const lab: Lab = {
-    hasRoom: async () => running < 3,
+    room: () => setImmediate().then(() => (running < 3 ? 'any' : 'none')),
     async run({ steps }, purpose) {
       if (++runs > runsMax && isInterrupted) return null;
       running++;
       events.push(`start ${purpose}`);
-      const result = await Promise.resolve(resultOf(steps, application));
+      const result = resultOf(steps, application);
+      for (let turn = 0; turn < 4; turn++) await setImmediate();
       events.push(`end ${purpose}`);
       running--;
       return { result, symptoms: symptomsOf(result), logs: [], evidence: null };
@@ -98,11 +101,10 @@ async function searched(application: Application, runsMax = 300, isInterrupted =
       note() {},
       planned() {},
       learned() {},
-      sighted() {
-        events.push('sighted');
-        return () => {};
+      save(failure, phase, previous) {
+        if (previous === undefined) events.push('sighted');
+        return findingOf(failure, phase, () => 'found.yaml');
       },
-      found: (failure, phase) => findingOf(failure, phase, () => 'found.yaml'),
     },
   });
   await engine.search();
@@ -213,7 +215,7 @@ describe('a search', () => {
   it('follows up another failure that a repetition shows', async () => {
     let times = 0;
     const { findings } = await searched((steps) => /kill redis/.test(steps) && (times++ < 2 ? down : crash), 60);
-    expect(findings.map(({ check }) => check)).toEqual(['probe page', 'process web']);
+    expect(findings.map(({ check }) => check)).toEqual(['process web', 'probe page']);
   });
 
   it('keeps a failure that it had no time to confirm', async () => {

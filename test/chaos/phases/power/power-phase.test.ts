@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { commandsOf, killWords, scriptOf } from '../../../../src/chaos/phases/power/cut.ts';
 import { withFirstWrites } from '../../../../src/chaos/phases/power/first-writes.ts';
@@ -63,7 +64,7 @@ async function searched(harmful: RegExp, { missing = /^$/, explore = '{}' } = {}
   const engine = new SearchEngine({
     violations,
     lab: {
-      hasRoom: async () => true,
+      room: () => setImmediate('any'),
       async run(script, purpose) {
         const ran = ranOf(script, harmful, missing);
         violations.record(ran, purpose);
@@ -78,8 +79,7 @@ async function searched(harmful: RegExp, { missing = /^$/, explore = '{}' } = {}
       note() {},
       planned() {},
       learned() {},
-      sighted: () => () => {},
-      found: (failure, phase) => findingOf(failure, phase, () => 'found.yaml'),
+      save: (failure, phase) => findingOf(failure, phase, () => 'found.yaml'),
     },
   });
   await engine.search();

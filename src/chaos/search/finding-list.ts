@@ -1,0 +1,125 @@
+/** The findings of all phases. Each is saved at its first sighting, and then improved or withdrawn. Pure. */
+import type { Deadline } from './deadline.ts';
+import type { Ran, Script } from './lab.ts';
+import type { Failure, Phase } from './phase.ts';
+import type { Finding } from './result.ts';
+import { bySeverity } from './symptom.ts';
+
+export type Replay = (script: Script) => Promise<Ran | null>;
+
+export interface FindingListener {
+  /** Writes the scenario of a failure, in place of that of `previous`. */
+  save(failure: Failure, phase: Phase, previous?: Finding): Finding;
+  /** The finding does not fail the search yet, and is about to be repeated. `failure` has the suspected moves. */
+  sighted?(finding: Finding, failure: Failure, phase: Phase): void;
+  /** The finding fails the search, or its repetitions have ended. `shown` is its form at the last call, if any. */
+  found?(finding: Finding, shown: Finding | undefined): void;
+  /** Removes the scenario. */
+  withdraw?(finding: Finding, reason: string): void;
+  /** Is awaited before the last `save`, to look for a scenario of an earlier search that still fails for the same cause. */
+  recall?(failure: Failure, phase: Phase, replay: Replay): Promise<void>;
+}
+
+/** The current form of one finding. Only `FindingList` changes it. */
+export interface FindingRecord {
+  readonly phase: Phase;
+  failure: Failure;
+  finding: Finding;
+  shown?: Finding;
+  /** Its repetitions have ended. */
+  isFinal: boolean;
+}
+
+export class FindingList {
+  /** Whether `--max-findings` has been reached. It stays so if a finding then proves a duplicate. */
+  hasEnough = false;
+  readonly #listener: FindingListener;
+  readonly #deadline: Deadline;
+  readonly #max: number | undefined;
+  readonly #records = new Set<FindingRecord>();
+
+  constructor(listener: FindingListener, deadline: Deadline, max?: number) {
+    this.#listener = listener;
+    this.#deadline = deadline;
+    this.#max = max;
+  }
+
+  /** The worst first, and equals in the order of their sightings. */
+  get records(): readonly Readonly<FindingRecord>[] {
+    const isInDoubt = ({ finding }: FindingRecord) => Number(finding.outcome !== 'failed');
+    return [...this.#records].sort((a, b) => isInDoubt(a) - isInDoubt(b) || bySeverity(a.finding, b.finding));
+  }
+
+  /** Saves a failure that is about to be repeated. Of its moves, those in `suspected` probably cause it. */
+  addDraft(failure: Failure, phase: Phase, suspected: Failure['trial']): FindingRecord {
+    const record = this.#add(failure, phase, false);
+    if (record.shown === undefined) this.#listener.sighted?.(record.finding, { ...failure, trial: suspected }, phase);
+    return record;
+  }
+
+  addFinal(failure: Failure, phase: Phase): FindingRecord {
+    return this.#add(failure, phase, true);
+  }
+
+  /** Saves an intermediate result of the repetitions. */
+  improve(record: FindingRecord, failure: Failure): void {
+    record.finding = this.#listener.save(failure, record.phase, record.finding);
+    record.failure = failure;
+    this.#publish(record);
+  }
+
+  finish(record: FindingRecord, failure: Failure): FindingRecord {
+    record.isFinal = true;
+    this.improve(record, failure);
+    return record;
+  }
+
+  withdraw(record: FindingRecord, reason: string): void {
+    this.#records.delete(record);
+    this.#listener.withdraw?.(record.finding, reason);
+    this.#applyLimit();
+  }
+
+  async recall(failure: Failure, phase: Phase, replay: Replay): Promise<void> {
+    await this.#listener.recall?.(failure, phase, replay);
+  }
+
+  /** Whether the outcome or the end of the search depends on its repetitions. A milder fault can make a note a failure. */
+  isUndecided({ finding }: FindingRecord): boolean {
+    return this.#max === undefined || this.hasEnough ? !failsSearch(finding) : !counts(finding);
+  }
+
+  #add(failure: Failure, phase: Phase, isFinal: boolean): FindingRecord {
+    const record = { phase, failure, finding: this.#listener.save(failure, phase), isFinal };
+    this.#records.add(record);
+    this.#publish(record);
+    return record;
+  }
+
+  #publish(record: FindingRecord): void {
+    if (record.isFinal || (record.shown === undefined && failsSearch(record.finding))) {
+      this.#listener.found?.(record.finding, record.shown);
+      record.shown = record.finding;
+    }
+    this.#applyLimit();
+  }
+
+  #applyLimit(): void {
+    const records = [...this.#records];
+    this.hasEnough ||= this.#max !== undefined && records.filter(({ finding }) => counts(finding)).length >= this.#max;
+    if (!this.hasEnough) return;
+    if (records.every(({ isFinal }) => isFinal)) this.#deadline.expire();
+    else this.#deadline.endTrials();
+  }
+}
+
+function failsSearch({ outcome, isNote }: Finding): boolean {
+  return outcome === 'failed' && !isNote;
+}
+
+/** Whether it counts for `--max-findings`. A lesser finding that was seen once must not end the search for a worse one. */
+function counts(finding: Finding): boolean {
+  return (
+    failsSearch(finding) && (finding.repeated || finding.severity === 'wrong-data' || finding.severity === 'crash')
+  );
+}
