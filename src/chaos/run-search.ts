@@ -33,7 +33,7 @@ import { removeScenario, writeFinding } from './search/write.ts';
 import { testedClusters } from './tested-clusters.ts';
 import { groupsOf } from './topology.ts';
 
-/** In the order of their turns. */
+/** Among equals, the first has the first job. */
 const kinds: readonly PhaseKind[] = [raceKind, callKind, powerKind, faultKind];
 
 /** The error has the problems in the key `explore`, which only a first run reveals. */

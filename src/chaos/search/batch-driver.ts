@@ -1,7 +1,7 @@
 /** Runs the trials of a batch phase on several stacks at once. Pure: the `Lab` runs the stacks. */
 import type { ReportedTopology } from '../topology.ts';
 import type { RunnableJob } from './dispatcher.ts';
-import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
+import { causeText, type Driver, type DriverOptions } from './driver.ts';
 import { Findings } from './findings.ts';
 import { lacksEvidence, precedesFaults, type Ran } from './lab.ts';
 import { TrialLedger } from './ledger.ts';
@@ -75,23 +75,6 @@ export class BatchDriver implements Driver {
     const byScript = new Map(variations.map((variation) => [keyOf(variation), variation]));
     for (const proposal of byScript.size === 0 ? [] : proposals) byScript.delete(keyOf(proposal));
     return [...byScript.values()];
-  }
-
-  hasWork(tier: Tier): boolean {
-    const { ledger } = this;
-    if (tier === 'improvised' && ledger.entries.some(({ outcome }) => outcome === 'passed')) return true;
-    return this.#findings.confirming > 0 || (tier === 'essential' ? ledger.urgent : ledger.waiting).length > 0;
-  }
-
-  async work({ tier, isOver }: Turn): Promise<void> {
-    const jobs = () => {
-      const job = isOver() ? null : this.nextJob();
-      return job === null || (tier === 'essential' && job.priority !== tier) ? [] : [job];
-    };
-    await this.#options.dispatcher.run({
-      jobs,
-      improvise: () => tier === 'improvised' && !isOver() && this.improvise(),
-    });
   }
 
   nextJob(): RunnableJob | null {

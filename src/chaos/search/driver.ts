@@ -1,5 +1,6 @@
 /** What the engine needs from the code that runs the trials of one phase. Pure. */
 import { causesOf } from '../evidence/causes.ts';
+import type { ReportedTopology } from '../topology.ts';
 import type { Deadline } from './deadline.ts';
 import type { Dispatcher, RunnableJob } from './dispatcher.ts';
 import type { FindingList } from './finding-list.ts';
@@ -9,16 +10,6 @@ import type { Entry, Phase } from './phase.ts';
 import type { SavedFindings } from './saved-findings.ts';
 import type { TrialSelection } from './selection.ts';
 import type { Violations } from './violations.ts';
-
-/** Each tier includes those before it. */
-export const tiers = ['essential', 'planned', 'improvised'] as const;
-export type Tier = (typeof tiers)[number];
-
-export interface Turn {
-  readonly tier: Tier;
-  /** Whether the phase has used up its share of the time. Running trials may still finish. */
-  isOver(): boolean;
-}
 
 export interface DriverOptions {
   readonly lab: Lab;
@@ -44,13 +35,14 @@ export interface Driver {
   readonly isStackBroken: boolean;
   /** Why the phase has stopped early, or null. */
   readonly problem: string | null;
-  hasWork(tier: Tier): boolean;
-  /** Resolves, or rejects, when all its stacks have ended. */
-  work(turn: Turn): Promise<void>;
+  /** Lets the phase propose its trials, and runs none. */
+  plan(topology: ReportedTopology): Promise<void>;
   /** Returns the job that the phase would run next, or null. */
-  nextJob?(): RunnableJob | null;
+  nextJob(): RunnableJob | null;
   /** Adds a trial for the time that the planned ones leave. Returns false if there is none. */
   improvise?(): boolean;
+  /** Is called when the search has ended. */
+  reportUnconfirmed?(): void;
   /** Names the essential work that is left, apart from trials. */
   unfinished(): readonly string[];
   /** Estimates the time for these trials. The default is all essential work that is left. */

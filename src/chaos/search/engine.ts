@@ -1,4 +1,4 @@
-/** Shares the time of a search among its phases, and collects what all their runs show. Pure: the `Lab` runs the stacks. */
+/** Joins the phases of a search to its dispatcher, and collects what all their runs show. Pure: the `Lab` runs the stacks. */
 
 import { lenientPolicy, type Qualifier, qualifiersOf } from '../../base/qualifier.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -6,11 +6,11 @@ import { type Consistency, consistencies } from '../history/workloads/history.ts
 import type { ReportedTopology } from '../topology.ts';
 import { BatchDriver } from './batch-driver.ts';
 import { Dispatcher, type RunnableJob } from './dispatcher.ts';
-import { type Driver, type DriverOptions, type Tier, tiers } from './driver.ts';
+import type { Driver, DriverOptions } from './driver.ts';
 import { FindingList, type FindingListener } from './finding-list.ts';
 import type { Drive, Lab, Purpose, Ran, Script } from './lab.ts';
 import { LiveDriver } from './live-driver.ts';
-import type { Entry, Phase } from './phase.ts';
+import type { Phase } from './phase.ts';
 import { withLaterRun } from './reach.ts';
 import { checkSideBySide, type JobLimit, type SideBySide } from './side-by-side.ts';
 import { addRun, noTotals } from './totals.ts';
@@ -22,7 +22,7 @@ export interface EngineOptions
   readonly jobLimit?: JobLimit;
   /** No trial starts once there are so many findings. */
   readonly findingsMax?: number | undefined;
-  /** In the order of their turns. */
+  /** Their order decides among jobs of equal priority and time. */
   readonly phases: readonly Phase[];
   /** Runs the surveys between the first trials, and resolves to the batch phases that they have planned. */
   readonly survey?: (() => Promise<readonly Phase[]>) | undefined;
@@ -48,7 +48,7 @@ export class SearchEngine {
   topology: ReportedTopology;
   readonly #options: EngineOptions;
   readonly #driverOptions: DriverOptions;
-  #drivers: readonly (BatchDriver | LiveDriver)[];
+  #drivers: readonly Driver[];
   /** `#drivers` is complete once this is `done`. */
   #survey: 'waiting' | 'running' | 'done';
   readonly #list: FindingList;
@@ -83,9 +83,13 @@ export class SearchEngine {
     this.#drivers = phases.map((phase) => this.#driverOf(phase));
   }
 
-  #driverOf(phase: Phase): BatchDriver | LiveDriver {
+  #driverOf(phase: Phase): Driver {
     const options = this.#driverOptions;
     return phase.type === 'batch' ? new BatchDriver(phase, options) : new LiveDriver(phase, options);
+  }
+
+  get #batchDrivers(): readonly BatchDriver[] {
+    return this.#drivers.filter((driver) => driver instanceof BatchDriver);
   }
 
   status(): string {
@@ -104,19 +108,17 @@ export class SearchEngine {
   async search(failed?: Ran): Promise<void> {
     try {
       const [symptom] = failed?.symptoms ?? [];
-      const driver = this.#drivers.findLast((one) => one instanceof BatchDriver);
       const isHopeless = failed?.symptoms.some(({ stillHolds }) => stillHolds === undefined) === true;
       if (failed !== undefined) this.#weaken(failed);
       if (isHopeless) this.#errors.push('no fault was tried, because the run without faults has failed');
       else await this.#planBatches();
-      if (failed !== undefined && symptom !== undefined) driver?.followUpStart(failed, symptom);
-      const triesFaults = () => !isHopeless && this.#options.testsOnlyRaft === true;
-      if (!isHopeless && !triesFaults()) await this.#takeTurns();
+      if (failed !== undefined && symptom !== undefined) this.#batchDrivers.at(-1)?.followUpStart(failed, symptom);
+      const triesFaults = () => !isHopeless && !this.#drivers.some(({ isStackBroken }) => isStackBroken);
       await this.#dispatcher.run({
         jobs: () => (triesFaults() ? this.#jobs() : []),
-        improvise: () => triesFaults() && this.#drivers.some((one: Driver) => one.improvise?.()),
+        improvise: () => triesFaults() && this.#drivers.some((driver) => driver.improvise?.()),
       });
-      for (const driver of this.#drivers) if (driver instanceof LiveDriver) driver.reportUnconfirmed();
+      for (const driver of this.#drivers) driver.reportUnconfirmed?.();
     } catch (error) {
       this.#errors.push(messageOf(error));
     }
@@ -162,7 +164,7 @@ export class SearchEngine {
   }
 
   #jobOf(driver: Driver): RunnableJob | null {
-    const job = driver.nextJob?.() ?? null;
+    const job = driver.nextJob();
     if (job === null) return null;
     return {
       ...job,
@@ -190,7 +192,7 @@ export class SearchEngine {
     if (sideBySide.type === 'unexplained') listener.note(`! ${sideBySide.text}`);
     if (sideBySide.type === 'fails-alone') {
       this.#weaken(sideBySide.ran);
-      this.#drivers.findLast((one) => one instanceof BatchDriver)?.followUpStart(sideBySide.ran, sideBySide.symptom);
+      this.#batchDrivers.at(-1)?.followUpStart(sideBySide.ran, sideBySide.symptom);
     }
   }
 
@@ -204,48 +206,8 @@ export class SearchEngine {
     this.#onPlan([]);
   }
 
-  async #takeTurns(): Promise<void> {
-    for (const tier of tiers) {
-      if (tier === 'planned') await this.#importantRound();
-      await this.#round(tier, true);
-      // A later phase may have left some of its share.
-      await this.#round(tier, false);
-    }
-  }
-
-  async #round(tier: Tier, isShared: boolean): Promise<void> {
-    const { deadline } = this.#options;
-    for (const [at, driver] of this.#drivers.entries()) {
-      if (deadline.leftMs() === 0 || this.#drivers.some(({ isStackBroken }) => isStackBroken)) return;
-      if (!driver.hasWork(tier)) continue;
-      const rivals = isShared ? this.#drivers.slice(at + 1).filter((other) => other.hasWork(tier)).length : 0;
-      const reservedMs = (deadline.leftMs() * rivals) / (rivals + 1);
-      // The end of a turn costs a stack, so a phase goes on if no other phase waits.
-      const isAlone = this.#drivers.every((other) => other === driver || !other.hasWork('planned'));
-      this.#active = driver;
-      const { jobLimit } = this.#options;
-      if (driver instanceof BatchDriver && !this.#sideBySide && jobLimit && jobLimit.jobs !== 1)
-        await this.#checkSideBySide(jobLimit);
-      await driver.work({ tier: isAlone ? 'improvised' : tier, isOver: () => deadline.leftMs() <= reservedMs });
-    }
-  }
-
-  /** Runs the important trials that are next in their phase before the planned trials of other phases. */
-  async #importantRound(): Promise<void> {
-    for (const driver of this.#drivers) {
-      if (!(driver instanceof BatchDriver)) continue;
-      const isNext = (entry: Entry) => entry === driver.ledger.waiting[0] || driver.phase.comesEarly?.(entry);
-      const isOver = () => !driver.important.some(isNext);
-      if (isOver() || !this.#drivers.some((other) => other !== driver && other.hasWork('planned'))) continue;
-      if (this.#drivers.some(({ isStackBroken }) => isStackBroken)) return;
-      this.#active = driver;
-      this.#options.deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
-      await driver.work({ tier: 'planned', isOver });
-    }
-  }
-
   async #planBatches(): Promise<void> {
-    for (const driver of this.#drivers) if (driver instanceof BatchDriver) await driver.plan(this.topology);
+    for (const driver of this.#batchDrivers) await driver.plan(this.topology);
   }
 
   #onPlan(lines: readonly string[]): void {

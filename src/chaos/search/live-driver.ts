@@ -7,11 +7,12 @@ import { groupBy } from '../../base/group-by.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Span } from '../result/result.ts';
 import { runsWanted } from './confirm.ts';
-import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
+import type { RunnableJob, Share } from './dispatcher.ts';
+import { causeText, type Driver, type DriverOptions } from './driver.ts';
 import { Findings } from './findings.ts';
 import { type LiveStack, type Purpose, precedesFaults, type Ran, type Snapshot } from './lab.ts';
 import { isTried, TrialLedger } from './ledger.ts';
-import { nextStep, type SearchState } from './live-scheduler.ts';
+import { nextStep, type SearchState, type Tier } from './live-scheduler.ts';
 import type { Entry, LivePhase, Performed } from './phase.ts';
 import type { Symptom } from './symptom.ts';
 import { passedCounts } from './totals.ts';
@@ -40,6 +41,13 @@ interface Attempt extends Span, Performed<unknown> {
   readonly entry: Entry;
   /** Its violation as a run of its own, or null. */
   readonly failed: Ran | null;
+}
+
+/** What the stacks of one job may do. */
+interface Allowance {
+  readonly tier: Tier;
+  /** When its share of the time is used, counted from the start of the search. Running trials may still finish. */
+  readonly endMs: number;
 }
 
 type RepeatInPlace = (trial: readonly unknown[]) => Promise<Ran | null>;
@@ -92,23 +100,33 @@ export class LiveDriver implements Driver {
       await this.#runStack(null, 'baseline');
   }
 
-  hasWork(tier: Tier): boolean {
+  nextJob(): RunnableJob | null {
+    if (!this.#fitsStack('planned')) return null;
+    const priority = this.#hasWork('essential') ? 'essential' : 'planned';
+    const run = (share: Share) => this.#work(priority, share);
+    return { phase: this.phase, priority, expectedMs: this.neededMs(), isExclusive: true, run };
+  }
+
+  #hasWork(tier: Tier): boolean {
     const trials = tier === 'essential' ? this.ledger.urgent : this.ledger.waiting;
     return this.problem === null && (trials.length > 0 || this.unfinished().length > 0);
   }
 
-  async work(turn: Turn): Promise<void> {
-    const { deadline } = this.#options;
-    while (this.hasWork(turn.tier) && !turn.isOver()) {
-      // An essential trial is worth starting even without the time to pass, because it can still fail.
-      const [next] = this.hasWork('essential') ? [] : this.ledger.waiting;
-      const neededMs = next === undefined ? 0 : this.phase.expectedMs(next.trial) + this.phase.closingMs(next.trial);
-      if (deadline.leftMs() <= this.#openingMs + neededMs) return;
-      await this.#runStack(turn, 'trial');
-    }
+  #fitsStack(tier: Tier): boolean {
+    // An essential trial is worth starting even without the time to pass, because it can still fail.
+    const [next] = this.#hasWork('essential') ? [] : this.ledger.waiting;
+    const neededMs = next === undefined ? 0 : this.phase.expectedMs(next.trial) + this.phase.closingMs(next.trial);
+    return this.#hasWork(tier) && this.#options.deadline.leftMs() > this.#openingMs + neededMs;
   }
 
-  /** Call this when the search has ended. */
+  async #work(tier: Tier, { ms, isAlone }: Share): Promise<void> {
+    const { deadline } = this.#options;
+    // Another job would cost another stack, so this one goes on if nothing else waits.
+    const allowance: Allowance = { tier: isAlone ? 'planned' : tier, endMs: deadline.elapsedMs() + ms };
+    do await this.#runStack(allowance, 'trial');
+    while (this.#fitsStack(allowance.tier) && deadline.elapsedMs() < allowance.endMs);
+  }
+
   reportUnconfirmed(): void {
     for (const [entry, ran] of this.#unconfirmed) {
       const [{ trial, outcome }, [symptom]] = [entry, ran.symptoms];
@@ -124,7 +142,7 @@ export class LiveDriver implements Driver {
   }
 
   neededMs(): number {
-    if (!this.hasWork('essential')) return 0;
+    if (!this.#hasWork('essential')) return 0;
     const { phase } = this;
     const moves = this.ledger.urgent.flatMap(({ trial }) => trial);
     const trialsMs = this.isPlanned
@@ -143,7 +161,7 @@ export class LiveDriver implements Driver {
     this.#options.deadline.spendOn(activity || `trials of ${this.phase.wording.name}`);
   }
 
-  async #runStack(turn: Turn | null, purpose: Purpose): Promise<void> {
+  async #runStack(allowance: Allowance | null, purpose: Purpose): Promise<void> {
     const { phase, ledger } = this;
     const { lab, deadline } = this.#options;
     const journal: Journal = {
@@ -160,7 +178,7 @@ export class LiveDriver implements Driver {
       this.#begin('learning the calls');
       await this.#learn(stack);
       this.#openingMs = deadline.elapsedMs() - startMs;
-      if (turn !== null) await this.#drive(stack, snapshot, turn, journal);
+      if (allowance !== null) await this.#drive(stack, snapshot, allowance, journal);
       this.#begin('watching for late damage');
       return phase.scriptOf(historyOf(journal));
     });
@@ -182,11 +200,11 @@ export class LiveDriver implements Driver {
     this.#options.onPlan(this.phase.wording.announce(added));
   }
 
-  async #drive(stack: LiveStack, snapshot: Snapshot, turn: Turn, journal: Journal): Promise<void> {
+  async #drive(stack: LiveStack, snapshot: Snapshot, allowance: Allowance, journal: Journal): Promise<void> {
     const { deadline } = this.#options;
     const startMs = deadline.elapsedMs();
     while (!stack.hasEnded && deadline.leftMs() > 0) {
-      const step = nextStep(this.#stateOf(turn, journal, deadline.elapsedMs() - startMs), this.phase);
+      const step = nextStep(this.#stateOf(allowance, journal, deadline.elapsedMs() - startMs), this.phase);
       if (step.type === 'close') return;
       if (step.type === 'wait') await this.#waitForPending(stack, snapshot, journal);
       else if (step.type === 'watch') await this.#watch(stack);
@@ -195,14 +213,14 @@ export class LiveDriver implements Driver {
     if (journal.pending.length > 0) await this.#waitForPending(stack, snapshot, journal);
   }
 
-  #stateOf(turn: Turn, journal: Journal, drivenMs: number): SearchState {
+  #stateOf(allowance: Allowance, journal: Journal, drivenMs: number): SearchState {
     const { deadline } = this.#options;
     const { performed, optionalMs, missed } = journal;
     const [pending] = journal.pending;
     return {
       leftMs: deadline.leftMs(),
-      tier: turn.tier,
-      isTurnOver: turn.isOver(),
+      tier: allowance.tier,
+      isShareUsed: deadline.elapsedMs() >= allowance.endMs,
       urgent: this.ledger.urgent,
       waiting: this.ledger.waiting,
       hasWatched: this.#hasWatched,

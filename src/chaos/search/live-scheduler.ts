@@ -1,5 +1,4 @@
 /** Decides what a running stack of a live phase does next. Pure. */
-import type { Tier } from './driver.ts';
 import type { Entry, LivePhase } from './phase.ts';
 
 /** Trials go on for this share of a wait before it begins, which delays their first finding. */
@@ -11,6 +10,9 @@ const quickTurnMinMs = 10_000;
 /** If the watch sees late calls, it takes up to so many periods to learn them. */
 const watchPeriodsMax = 6;
 
+/** The trials that a stack is for. `planned` includes the essential ones. */
+export type Tier = 'essential' | 'planned';
+
 export type Estimates<Move> = Pick<LivePhase<Move>, 'expectedMs' | 'closingMs' | 'watchMs' | 'canShareWait'>;
 
 export interface SearchState<Move = unknown> {
@@ -18,7 +20,7 @@ export interface SearchState<Move = unknown> {
   readonly leftMs: number;
   readonly tier: Tier;
   /** Whether the phase has used up its share of the time. */
-  readonly isTurnOver: boolean;
+  readonly isShareUsed: boolean;
   /** The trials that a pass still requires, in their order. */
   readonly urgent: readonly Entry<Move>[];
   /** All trials that wait, including the urgent ones. */
@@ -73,7 +75,7 @@ function nextTrial<Move>(state: SearchState<Move>, estimates: Estimates<Move>): 
   if (entry === undefined || stack.performed === 0) return entry;
   const neededMs = estimates.expectedMs(entry.trial) + estimates.closingMs([...stack.history, ...entry.trial]);
   const fits = urgent.length > 0 || neededMs <= state.leftMs;
-  return fits && !state.isTurnOver ? entry : undefined;
+  return fits && !state.isShareUsed ? entry : undefined;
 }
 
 /** Returns the trials that cost less on the running stack than another stack with its waits would. */

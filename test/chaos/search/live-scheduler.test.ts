@@ -26,7 +26,7 @@ type Change = Partial<Omit<SearchState<number>, 'stack'>> & Partial<StackState<n
 
 /** Returns the duration of the next trial, or the type of another step. */
 function next(change: Change): number | string | undefined {
-  const search = { leftMs: 600_000, isTurnOver: false, urgent: [], waiting: [slow, quick], hasWatched: true };
+  const search = { leftMs: 600_000, isShareUsed: false, urgent: [], waiting: [slow, quick], hasWatched: true };
   const stack = { openingMs: 3_000, drivenMs: 0, optionalMs: 0, performed: 1, history: [], pendingMs: null };
   const step = nextStep(
     {
@@ -43,7 +43,7 @@ function next(change: Change): number | string | undefined {
 it.each<[string, Change, number | string]>([
   ['an essential trial comes first', { urgent: [essential] }, 9_000],
   ['an essential trial starts without the time to pass', { urgent: [essential], leftMs: 1 }, 9_000],
-  ['the end of the turn stops even an essential trial', { urgent: [essential], isTurnOver: true }, 'close'],
+  ['the end of the turn stops even an essential trial', { urgent: [essential], isShareUsed: true }, 'close'],
   ['a missed essential trial awaits another stack', { urgent: [essential], missed: new Set([essential]) }, 'close'],
   ['a missed trial is passed over', { missed: new Set([quick]) }, 4_000],
   ['quick trials go first for 10 s', { optionalMs: 9_999 }, 1_000],
@@ -54,7 +54,7 @@ it.each<[string, Change, number | string]>([
   ['unless the phase needs the stack', { tier: 'essential', waiting: [slow], isNeeded: true }, 4_000],
   ['a trial starts if the final checks still fit', { leftMs: 6_200, history: [1] }, 1_000],
   ['a longer history leaves it no time', { leftMs: 6_200, history: [1, 1] }, 'close'],
-  ['a new stack runs one trial in any case', { performed: 0, leftMs: 1, isTurnOver: true }, 1_000],
+  ['a new stack runs one trial in any case', { performed: 0, leftMs: 1, isShareUsed: true }, 1_000],
 ])('chooses the trial: %s', (_, change, expected) => {
   expect(next(change)).toBe(expected);
 });
