@@ -1,6 +1,7 @@
 /**
  * Measures the recall of `chaos explore`: which planted Raft bugs an unaided search finds in real member processes, when, and by which
- * trial. The members have etcd's timers, and a low snapshot threshold. `support/recall-bugs.ts` lists the bugs.
+ * trial. It then replays the scenario of each finding.
+ * The members have etcd's timers, and a low snapshot threshold. `support/recall-bugs.ts` lists the bugs.
  *
  *   npm run bench -- recall [NAME… | --sample 1..5] [--seconds 300] [--seed 1] [--jobs N] [--clusterctl CHECKOUT] [--out FOLDER]
  *   npm run bench -- recall NAME… --build --out FOLDER
@@ -19,7 +20,7 @@ import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
 import { extentText, rateText } from '../src/chaos/search/result.ts';
 import { type RecallBug, recallBugs } from './support/recall-bugs.ts';
-import { programOf, refuse, runSearch, type Search } from './support/search.ts';
+import { failsAgain, programOf, refuse, runSearch, type Search } from './support/search.ts';
 
 type Edits = ReadonlyMap<string, (source: string) => string>;
 
@@ -88,10 +89,16 @@ async function printRecall(folder: string): Promise<void> {
   if (values.jobs !== undefined) args.push(`--jobs=${values.jobs}`);
   const times: number[] = [];
   const found = new Set<RecallBug>();
+  let replayed = 0;
   const isScored = (bug: RecallBug) => !controls.includes(bug) && bug.unobservable === undefined;
   for (const bug of chosen) {
-    const search = await runSearch(program, await buildProject(bug, folder), args);
-    printRow(bug, searchText(search));
+    const project = await buildProject(bug, folder);
+    const search = await runSearch(program, project, args);
+    const finding = search.result.findings.find(({ outcome }) => outcome === 'failed');
+    const hasFailedAgain = finding !== undefined && (await failsAgain(program, project, finding.file));
+    const replay = finding === undefined ? '' : `; its replay ${hasFailedAgain ? 'failed' : 'did not fail'}`;
+    printRow(bug, searchText(search) + replay);
+    if (isScored(bug) && hasFailedAgain) replayed++;
     if (controls.includes(bug) && search.result.outcome !== 'passed') process.exitCode = 1;
     if (isScored(bug) && search.foundSeconds !== null) times.push(search.foundSeconds);
     if ((search.foundSeconds ?? Number.POSITIVE_INFINITY) <= limitSeconds) found.add(bug);
@@ -99,6 +106,7 @@ async function printRecall(folder: string): Promise<void> {
   const inTime = times.filter((seconds) => seconds <= limitSeconds).length;
   const late = times.length > inTime ? `, and ${times.length - inTime} later` : '';
   console.log(`found ${inTime} of ${chosen.filter(isScored).length} within ${limitSeconds} s${late} (goal: 4 of 5)`);
+  console.log(`scenarios that failed again: ${replayed} of ${times.length}`);
   const harmful = chosen.filter((bug) => isScored(bug) && bug.harmless === undefined);
   console.log(`without the harmless bugs: ${harmful.filter((bug) => found.has(bug)).length} of ${harmful.length}`);
   console.log(`load average: ${loadavg()[1]?.toFixed(1)}`);

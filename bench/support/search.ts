@@ -6,7 +6,7 @@ import type { Exploration } from '../../src/chaos/search/result.ts';
 
 export interface Search {
   readonly result: Exploration;
-  /** When the first finding was printed, which is after its repetitions. Null without a finding. */
+  /** When the first finding was printed. Null without a finding. */
   readonly foundSeconds: number | null;
 }
 
@@ -39,6 +39,14 @@ export async function runSearch(program: string, project: string, args: readonly
   writeFileSync(join(project, 'output.txt'), output);
   if (!existsSync(join(report, 'result.json'))) throw new Error(`the search in ${project} has no result:\n${output}`);
   return { result: JSON.parse(readFileSync(join(report, 'result.json'), 'utf8')), foundSeconds };
+}
+
+/** Runs a found scenario as it was saved, with its `rounds`, and resolves to whether it fails. */
+export async function failsAgain(program: string, project: string, file: string): Promise<boolean> {
+  const report = join(project, 'replay');
+  rmSync(report, { recursive: true, force: true });
+  const args = ['chaos', 'run', file, '--fail-fast', '--discard-data', `--report=${report}`];
+  return (await execa(program, args, { cwd: project, reject: false })).exitCode === 1;
 }
 
 /** Ends the benchmark because of an invalid argument. */

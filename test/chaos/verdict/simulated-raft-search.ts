@@ -1,5 +1,4 @@
 /** Runs the real engine and the phase of faults on a declared Raft whose runs are only modelled: each step takes a fixed time. */
-import { join } from 'node:path';
 import { pause } from '../../../src/base/pause.ts';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { FaultPhase } from '../../../src/chaos/phases/faults/fault-phase.ts';
@@ -28,7 +27,8 @@ export type Defect = (
   run: { startMs: number; consistency: string; number: number; steps: string },
 ) => readonly CheckReport[];
 
-const sequences = readSequences(join(import.meta.dirname, '../../../examples/chaos'));
+/** Relative to the working folder, because a benchmark bundles this file. */
+const sequences = readSequences('examples/chaos');
 const stepMs = 2_000;
 
 interface Options {
