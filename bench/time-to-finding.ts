@@ -102,7 +102,9 @@ function recordedIn(report: string): Durations {
     });
   if (runs.length === 0) refuse(`invalid --record ${report}: it has no passed run; expected the folder of --report`);
   const byKind = [...groupBy(runs, ({ kind }) => kind)].sort(([a], [b]) => a.localeCompare(b));
-  return Object.fromEntries(byKind.map(([kind, same]) => [kind, Math.round(median(same.map((run) => run.durationMs)))]));
+  return Object.fromEntries(
+    byKind.map(([kind, same]) => [kind, Math.round(median(same.map((run) => run.durationMs)))]),
+  );
 }
 
 /** Names a stack by its steps, which are JSON. A sequence is recognized by the rule that it says. */

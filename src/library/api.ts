@@ -154,9 +154,7 @@ export interface KillOptions extends FaultOptions {
 
 /** `short`: the first write that needs space is short, instead of failing. Needs `disks: true`. */
 export type DiskTrouble =
-  | { readonly slow: Time }
-  | { readonly fail: string }
-  | { readonly full: true; readonly short?: boolean };
+  { readonly slow: Time } | { readonly fail: string } | { readonly full: true; readonly short?: boolean };
 
 /**
  * `jump`: how far ahead, or behind if negative. `strobe`: the clock jumps back and forth by this time. `drift`: 0.1 is

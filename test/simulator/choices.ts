@@ -107,8 +107,7 @@ function manyOf<T>(count: number, value: T): Some<T> {
  * them, or the bursts are planned.
  */
 export type RequestPlan =
-  | { readonly gapMaxMs: number; readonly burstMax: number }
-  | { readonly bursts: readonly Burst[] };
+  { readonly gapMaxMs: number; readonly burstMax: number } | { readonly bursts: readonly Burst[] };
 
 export interface Burst {
   readonly atMs: number;

@@ -136,15 +136,7 @@ export interface Difference extends Amounts {
 
 /** Questions of one type are the same difference to the wait for repairs. */
 export type QuestionType =
-  | 'job'
-  | 'opaque'
-  | 'undone'
-  | 'upsert'
-  | 'leftover'
-  | 'requests'
-  | 'response'
-  | 'insertion'
-  | 'ambiguous';
+  'job' | 'opaque' | 'undone' | 'upsert' | 'leftover' | 'requests' | 'response' | 'insertion' | 'ambiguous';
 
 /** What a question is in a scenario without `strict`. `RuleOf.lenient` explains the values. */
 export type LenientQuestion = 'note' | 'fails' | 'off' | 'only' | 'search';

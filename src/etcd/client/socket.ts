@@ -8,9 +8,7 @@ import { readBytes } from '../../base/files/text-file.ts';
 
 /** Where a server listens. A `fault` is the reason why the address cannot be dialled. */
 export type SocketAddress =
-  | { readonly path: string }
-  | { readonly host: string; readonly port: number }
-  | { readonly fault: string };
+  { readonly path: string } | { readonly host: string; readonly port: number } | { readonly fault: string };
 
 /** How to secure a connection. The files are PEM, and are read again for each connection. */
 export interface TlsSettings {

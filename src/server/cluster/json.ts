@@ -7,13 +7,7 @@ import { isSpace } from '../../etcd/proto/json-syntax.ts';
 
 /** Integers beyond 2^53 are bigint. All other numbers are number. */
 export type JsonValue =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | readonly JsonValue[]
-  | { readonly [key: string]: JsonValue };
+  null | boolean | number | bigint | string | readonly JsonValue[] | { readonly [key: string]: JsonValue };
 
 /** The text is not JSON. The message says what was found, and where. */
 export class JsonError extends Error {

@@ -14,12 +14,7 @@ import { isStarted, type MemberRecord, membersJson, parseConfChangeContext, pars
 
 /** The reason why a membership change is refused. `membershipErrorText` has etcd's texts. */
 export type MembershipError =
-  | 'idRemoved'
-  | 'idExists'
-  | 'idNotFound'
-  | 'peerUrlExists'
-  | 'memberNotLearner'
-  | 'tooManyLearners';
+  'idRemoved' | 'idExists' | 'idNotFound' | 'peerUrlExists' | 'memberNotLearner' | 'tooManyLearners';
 
 /** etcd server/etcdserver/api/membership/errors.go */
 export const membershipErrorText: Readonly<Record<MembershipError, string>> = {

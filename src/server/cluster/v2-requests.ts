@@ -7,8 +7,7 @@ import type { Release } from '../../etcd/releases.ts';
 import { parseId } from './ids.ts';
 
 export type V2Write =
-  | { readonly type: 'nothing' | 'version' }
-  | { readonly type: 'attributes'; readonly memberId: bigint };
+  { readonly type: 'nothing' | 'version' } | { readonly type: 'attributes'; readonly memberId: bigint };
 
 /** Returns what a member sets with this request, or null if it is one of a v2 client. */
 export function v2WriteOf({ method, path }: V2Request): V2Write | null {

@@ -91,9 +91,7 @@ export interface PeerHash {
 
 /** The leader's answer, or that it could not be asked. */
 export type RemoteAnswer<T> =
-  | { readonly type: 'found'; readonly value: T }
-  | { readonly type: 'notFound' }
-  | { readonly type: 'failed' };
+  { readonly type: 'found'; readonly value: T } | { readonly type: 'notFound' } | { readonly type: 'failed' };
 
 /** What only the leader knows about leases. */
 export interface LeaderLeases {

@@ -59,8 +59,7 @@ export function isEventCheck(check: { readonly type: ReadyCheck['type'] }): chec
 }
 
 export type AttemptResult =
-  | { readonly type: 'passed'; readonly body: string; readonly warning?: string }
-  | AttemptFailure;
+  { readonly type: 'passed'; readonly body: string; readonly warning?: string } | AttemptFailure;
 
 export interface AttemptFailure {
   /** `unavailable`: no response, or one that says to retry later. `wrong`: the response contradicts the check. */

@@ -153,13 +153,7 @@ export type SwitchBinding = keyof typeof switchBindings;
 export type TypingBinding = keyof typeof typingBindings;
 export type TourBinding = keyof typeof tourBindings;
 export type AnyBinding =
-  | Binding
-  | LogBinding
-  | DialogBinding
-  | TextBinding
-  | SwitchBinding
-  | TypingBinding
-  | TourBinding;
+  Binding | LogBinding | DialogBinding | TextBinding | SwitchBinding | TypingBinding | TourBinding;
 
 /** Bindings of the screen that also work in the log pane, except during text input. */
 export const everywhere: readonly Binding[] = [

@@ -141,7 +141,7 @@ export class Crashes {
   async takeChecks(): Promise<readonly CheckReport[]> {
     const count = this.#crashes.length;
     const crashes = await this.#unexplained();
-    this.#crashes.splice(0, count);
+    void this.#crashes.splice(0, count); // awaited above
     return crashChecks(crashes, [], this.#clock);
   }
 

@@ -10,8 +10,7 @@ const lineEnd = Buffer.from('\r\n');
 const chunkLineBytesMax = 1_024;
 
 type Expected =
-  | { readonly type: 'head' | 'chunkLine' | 'chunkEnd' | 'opaque' }
-  | { readonly type: 'chunk'; left: number };
+  { readonly type: 'head' | 'chunkLine' | 'chunkEnd' | 'opaque' } | { readonly type: 'chunk'; left: number };
 
 export class StreamResponse {
   readonly #frames: RaftFrames;
