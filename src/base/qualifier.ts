@@ -29,6 +29,7 @@ const table = {
   'no-tap': { level: 'warning' },
   'out-of-reach': { level: 'warning' },
   'unknown-option': { level: 'warning' },
+  'dropped-option': { level: 'warning' },
   'ignored-exit-code': { level: 'warning' },
   'background-process': { level: 'warning' },
   'bare-share': { level: 'warning' },

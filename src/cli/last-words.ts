@@ -1,14 +1,12 @@
 /** The last lines of failed processes, which stay on the screen when the dashboard has closed. */
 
-import { stripVTControlCharacters } from 'node:util';
-import { parseObject } from '../base/json-check.ts';
 import { plainText } from '../base/plain-text.ts';
-import { abridged } from '../base/shortened.ts';
 import { MemberExcerpt } from '../run/member-excerpt.ts';
 import type { Run } from '../run/run.ts';
 import { HistoryReader } from '../supervisor/history/reader.ts';
 import { isEtcd, type Observation } from '../supervisor/observe/model.ts';
 import { lastLines } from '../supervisor/output/last-lines.ts';
+import { readableLine } from '../supervisor/output/readable-line.ts';
 import { describeExit, type Exit } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 
@@ -18,8 +16,6 @@ const linesMax = 12;
 const processesMax = 3;
 /** How many of an etcd's last lines are searched for the cause of its exit. */
 const causeLinesMax = 200;
-/** A longer line is cut. */
-const lineLengthMax = 300;
 
 /** Returns the processes whose last instance has failed by itself, with their exits. The map is kept up to date. */
 export function watchFailures(run: Pick<Run, 'supervisor' | 'onExit'>): ReadonlyMap<string, Exit> {
@@ -79,12 +75,4 @@ function linesOf(history: string, name: string, sinceMs: number, count: number):
   } finally {
     reader.close();
   }
-}
-
-/** Strips colours from a line, and reduces a JSON log record to its level, message and error. */
-export function readableLine(line: string): string {
-  const { level, msg, error } = parseObject(line) ?? {};
-  const parts = [level, msg, error].filter((part) => typeof part === 'string');
-  const text = stripVTControlCharacters(typeof msg === 'string' ? parts.join(': ') : line);
-  return abridged(text, lineLengthMax);
 }

@@ -1,7 +1,7 @@
 /** The public API. This file imports nothing, because it is also the package's type declarations. */
 
-/** Milliseconds, or a string such as `500ms`, `5s` or `1m30s`. */
-export type Time = number | string;
+/** Milliseconds, a string such as `500ms`, `5s` or `1m30s`, or a `Temporal.Duration`. */
+export type Time = number | string | { total(unit: 'milliseconds'): number };
 
 /**
  * The name of a process, or `leader`, `follower` or `random` for a member of the cluster. `used-by:NAME` is the member
@@ -344,6 +344,11 @@ export interface Cluster extends AsyncDisposable {
    * oldest lines may be gone.
    */
   log(target: Target): Promise<string>;
+  /**
+   * Resolves to about 30 lines for a failed test: the latest faults, exits and leaders, and then the last lines of your
+   * own processes and of members that exited unexpectedly. Also works after `reset()` and `close()`, and never rejects.
+   */
+  summary(): Promise<string>;
 
   /** Kills the process with SIGKILL. Healing starts it again. */
   kill(target: Target, options?: KillOptions): Promise<Fault>;
@@ -352,8 +357,9 @@ export interface Cluster extends AsyncDisposable {
   /** Suspends the process with SIGSTOP until the fault is healed. */
   pause(target: Target, options?: FaultOptions): Promise<Fault>;
   /**
-   * Stops the process, and resolves when it has been started again. With another etcd, it resolves when the member is
-   * ready, or after 10 s if it still runs, because its cluster may have no quorum. It rejects if the member has exited.
+   * Stops the process, and resolves when it has been started again and, if it is a member, accepts connections. With
+   * another etcd, it resolves when the member is ready, or after 10 s if it still runs, because its cluster may have no
+   * quorum. It then rejects if the member has exited.
    */
   restart(target: Target, options?: RestartOptions): Promise<void>;
   /** Hands leadership over to this member, unless it leads already, or to any other if none is given. */
@@ -394,7 +400,7 @@ export interface Cluster extends AsyncDisposable {
    * line is invalid. `heal` and `list` inject nothing, so their result has an empty id.
    */
   fault(line: string): Promise<Fault>;
-  /** Heals all faults. */
+  /** Heals all faults. Like every heal, it waits up to 10 s until the running members accept connections. */
   heal(): Promise<void>;
   /**
    * Waits until the fault has taken effect, runs the block, and heals the fault, even if the block throws. Rejects if

@@ -23,7 +23,8 @@ import { controlFolder, socketPath } from '../supervisor/control/path.ts';
 import { runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ClusterErrorCode, Member } from './api.ts';
-import type { ClusterRequest, HostReady, HostReply, HostRequest, JudgeRequest } from './host-protocol.ts';
+import type { ClusterRequest, HostQuery, HostReady, HostReply, HostRequest } from './host-protocol.ts';
+import { SummaryRecorder } from './summary-recorder.ts';
 
 /** Makes this process a host. `inProcess` starts members as objects; with null they are processes. */
 export function runHost(inProcess: StartInProcess | null): void {
@@ -74,7 +75,7 @@ function nextRequest(signal?: AbortSignal): Promise<HostRequest | 'gone'> {
   return new Promise((resolve) => {
     const leave = () => process.off('message', onMessage).off('disconnect', onMessage);
     const onMessage = (message: unknown = 'gone') => {
-      if (isJudgeRequest(message)) return;
+      if (isQuery(message)) return;
       leave();
       resolve(message as HostRequest | 'gone'); // sent by our own library
     };
@@ -107,31 +108,37 @@ async function host(request: ClusterRequest, inProcess: StartInProcess | null): 
   const ran = await withHeadlessRun(wanted, onNotice, async (run, { folders, stateDir }): Promise<HostEnd> => {
     const stop = (signal: NodeJS.Signals) => run.stop(signal === 'SIGINT' ? signal : 'SIGTERM');
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.on(signal, stop);
-    const stopJudging = serveJudge(run, qualifiers);
+    const summary = new SummaryRecorder(run);
+    const stopQueries = serveQueries(run, summary, qualifiers);
     try {
       run.supervisor.ownFolders(folders);
       const ready = await unlessInterrupted(becomeReady(run, request, stateDir));
       if (ready === 'gone' || 'type' in ready) return { type: 'over' };
       if (!ready.ok) return { type: 'failed', code: ready.error };
-      return await serve(run, { ...ready.value, qualifiers: qualifiers.splice(0) });
+      return await serve(run, summary, { ...ready.value, qualifiers: qualifiers.splice(0) });
     } finally {
-      stopJudging();
+      stopQueries();
+      summary.close();
+      // A program that is blocked reads no message, and must not delay the end of the processes.
+      const sent = answer({ type: 'summary', text: summary.text() });
       await closeQuickly(run, isRealEtcd);
       for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.off(signal, stop);
+      await sent;
     }
   });
   return ran.ok ? ran.value : { type: 'failed', code: 'not-ready' };
 }
 
-/** Answers the requests to judge a test, until the returned function is called. Each reply also empties `ofRun`. */
-function serveJudge(run: Run, ofRun: Qualifier[]): () => void {
+/** Answers queries until the returned function is called. Each reply to `judge` also empties `ofRun`. */
+function serveQueries(run: Run, summary: SummaryRecorder, ofRun: Qualifier[]): () => void {
   const judge = new TestJudge(run, historyClock, 'log() returns its output');
+  const replyTo = async (query: HostQuery): Promise<HostReply> => {
+    if (query.type === 'summary') return { type: 'summary', text: summary.text() };
+    const found = await judge.judge(query.event);
+    return { type: 'judged', id: query.id, qualifiers: [...ofRun.splice(0), ...found] };
+  };
   const onMessage = (message: unknown) => {
-    if (!isJudgeRequest(message)) return;
-    judge
-      .judge(message.event)
-      .then((found) => answer({ type: 'judged', id: message.id, qualifiers: [...ofRun.splice(0), ...found] }))
-      .catch(crash);
+    if (isQuery(message)) replyTo(message).then(answer).catch(crash);
   };
   process.on('message', onMessage);
   return () => {
@@ -140,12 +147,17 @@ function serveJudge(run: Run, ofRun: Qualifier[]): () => void {
   };
 }
 
-function isJudgeRequest(message: unknown): message is JudgeRequest {
-  return typeof message === 'object' && message !== null && 'type' in message && message.type === 'judge';
+function isQuery(message: unknown): message is HostQuery {
+  return (
+    typeof message === 'object' &&
+    message !== null &&
+    'type' in message &&
+    (message.type === 'judge' || message.type === 'summary')
+  );
 }
 
 /** Says that the cluster is ready, and resets it whenever the program asks. Resolves when it is to be closed. */
-async function serve(run: Run, ready: HostReady): Promise<HostEnd> {
+async function serve(run: Run, summary: SummaryRecorder, ready: HostReady): Promise<HostEnd> {
   const ended = run.ended.then(() => 'gone' as const);
   const specs = () => run.supervisor.processes.map(({ spec }) => spec);
   const first = specs();
@@ -157,6 +169,7 @@ async function serve(run: Run, ready: HostReady): Promise<HostEnd> {
       const request = await next;
       if (request === 'gone') return { type: 'over' };
       if (request.type !== 'reset') return { type: 'closed' };
+      summary.noteReset();
       resets ??= new (await import('../run/reset.ts')).Resets(run, first);
       // The program may close the cluster instead of waiting for the answer.
       const done = await unlessInterrupted(resets.reset(request));

@@ -16,7 +16,7 @@ import { messageOf } from '../base/thrown.ts';
 import type { TestEvent } from '../chaos/runner/test-judge.ts';
 import type { ResetRequest } from '../run/reset.ts';
 import { ClusterError } from './api.ts';
-import type { ClusterRequest, HostReply, HostRequest, JudgeRequest } from './host-protocol.ts';
+import type { ClusterRequest, HostQuery, HostReply, HostRequest } from './host-protocol.ts';
 import { clearTimeout, setTimeout } from './real-time.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
@@ -33,7 +33,8 @@ export type HostProgram = 'host' | 'member-host';
 
 /** Returns a host whose processes get `env` besides the environment of this process. */
 export function takeHost(program: HostProgram, env: Readonly<Record<string, string>>): HostProcess {
-  const environment = { ...process.env, ...env };
+  // Under `node --watch`, this variable would make the host report each module that it loads on its IPC channel.
+  const { WATCH_REPORT_DEPENDENCIES: _, ...environment } = { ...process.env, ...env };
   // A host can be used again only if a new one would have the same folder and environment.
   const kind = JSON.stringify([program, process.cwd(), Object.entries(environment).sort(byName)]);
   const at = idle.findIndex((host) => host.kind === kind && host.isThere);
@@ -51,6 +52,7 @@ export class HostProcess {
   /** Resolves when the process has ended and all its output has been read. */
   readonly #exited: Promise<void>;
   #output = '';
+  #summary = '';
   #hasServed = false;
   #holds = 0;
   #lastJudgeId = 0;
@@ -87,7 +89,10 @@ export class HostProcess {
         this.#hasExited = true;
         this.#onReply(null);
       });
-    child.on('message', (reply) => this.#onReply(reply as HostReply)); // sent by our own host
+    child.on('message', (message) => {
+      // Node's own messages have no type.
+      if (typeof message === 'object' && message !== null && 'type' in message) this.#onReply(message as HostReply);
+    });
   }
 
   /** What the host has written to standard error since it was asked for its cluster. */
@@ -109,6 +114,7 @@ export class HostProcess {
   async start(cluster: ClusterRequest): Promise<HostReply | null> {
     clearTimeout(this.#leaving ?? undefined);
     this.#output = '';
+    this.#summary = '';
     this.#hold(true);
     const reply = await this.#ask({ type: 'start', ...cluster });
     if (reply?.type === 'failed') await this.#exited;
@@ -133,16 +139,25 @@ export class HostProcess {
     return reply?.type === 'judged' ? reply.qualifiers : [];
   }
 
-  /** Ends the cluster, and resolves when nothing of it is left. */
-  async close(): Promise<void> {
+  /** Resolves to the summary of the cluster, or to the last one if the host has ended. Empty if there is none. */
+  async summary(): Promise<string> {
+    this.#hold(true);
+    await this.#ask({ type: 'summary' });
+    this.#hold(false);
+    return this.#summary;
+  }
+
+  /** Ends the cluster, and resolves to its last summary when nothing of it is left. */
+  async close(): Promise<string> {
     this.#hold(true);
     const reply = await this.#ask({ type: 'close' });
     this.#hold(false);
-    if (reply === null) return;
+    if (reply === null) return this.#summary;
     this.#hasServed = true;
     idle.push(this);
     this.#leaving = setTimeout(() => this.#leave(), idleMs).unref();
     for (const oldest of idle.slice(0, -idleMax)) oldest.#leave();
+    return this.#summary;
   }
 
   #leave(): void {
@@ -152,12 +167,13 @@ export class HostProcess {
   }
 
   /** Resolves to the reply, or to null when the host has ended. */
-  #ask(request: HostRequest | JudgeRequest): Promise<HostReply | null> {
+  #ask(request: HostRequest | HostQuery): Promise<HostReply | null> {
     return new Promise((resolve) => {
       if (this.#hasExited) return resolve(null);
       const onReply = (reply: HostReply | null) => {
         // The answer to a reset may cross a `close`.
         if (reply?.type === 'reset' && request.type !== 'reset') return;
+        if (reply?.type === 'summary' && request.type !== 'summary') return;
         if (reply?.type === 'judged' && (request.type !== 'judge' || request.id !== reply.id)) return;
         this.#waiting.delete(onReply);
         resolve(reply);
@@ -168,6 +184,7 @@ export class HostProcess {
   }
 
   #onReply(reply: HostReply | null): void {
+    if (reply?.type === 'summary') this.#summary = reply.text;
     for (const onReply of [...this.#waiting]) onReply(reply);
   }
 

@@ -12,7 +12,7 @@ import type { ResetProblem, ResetRequest } from '../run/reset.ts';
 import type { Certificates, ClusterErrorCode, Member } from './api.ts';
 
 /**
- * What a program asks for. `close` ends the cluster; another one may follow. Only `close` and `judge` may be sent
+ * What a program asks for. `close` ends the cluster; another one may follow. Only `close` and queries may be sent
  * while a `reset` has no answer.
  */
 export type HostRequest =
@@ -21,11 +21,9 @@ export type HostRequest =
   | { readonly type: 'close' };
 
 /** May be sent at any time while a cluster runs. `id` is that of the reply. */
-export interface JudgeRequest {
-  readonly type: 'judge';
-  readonly id: number;
-  readonly event: TestEvent;
-}
+export type HostQuery =
+  | { readonly type: 'judge'; readonly id: number; readonly event: TestEvent }
+  | { readonly type: 'summary' };
 
 export interface ClusterRequest {
   readonly cluster: WantedCluster;
@@ -61,6 +59,8 @@ export type HostReply =
   | { readonly type: 'failed'; readonly code: ClusterErrorCode }
   | { readonly type: 'reset'; readonly problem: ResetProblem | null; readonly members: readonly Member[] }
   | { readonly type: 'judged'; readonly id: number; readonly qualifiers: readonly Qualifier[] }
+  /** Also sent without a query, when a cluster ends. */
+  | { readonly type: 'summary'; readonly text: string }
   /** Nothing of the cluster is left. */
   | { readonly type: 'closed' };
 

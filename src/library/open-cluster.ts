@@ -6,7 +6,7 @@ import type { ClusterOptions } from './api.ts';
 import { etcdProgram, etcdPrograms, recoveryName, releaseName } from './etcd-program.ts';
 import { RunningCluster } from './running-cluster.ts';
 import { type SupervisorProcess, startSupervisor } from './supervisor-process.ts';
-import { milliseconds } from './time.ts';
+import { isDuration, milliseconds } from './time.ts';
 import { acceptedCodes, type ShowQualifier, Warnings } from './warnings.ts';
 
 const readyMs = 60_000;
@@ -105,6 +105,11 @@ function isOn(value: unknown, option: string): boolean {
 }
 
 function flagWords(flags: NonNullable<ClusterOptions['flags']>): string {
+  const duration = Object.keys(flags).find((name) => isDuration(flags[name]));
+  if (duration !== undefined)
+    throw new TypeError(
+      `flags.${duration}: a Temporal.Duration is ambiguous, because the flags of etcd differ in their units: pass a number such as 1000, or a string such as "5s"`,
+    );
   return Object.entries(flags)
     .map(([name, value]) => shellWord(`--${name}=${value}`))
     .join(' ');

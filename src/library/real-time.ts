@@ -7,6 +7,13 @@ import timers from 'node:timers';
 
 export const { setTimeout, clearTimeout } = timers;
 
+/** The time between two polls of the cluster. */
+const pollMs = 20;
+
 export function monotonicMs(): number {
   return performance.now();
+}
+
+export function nextPoll(): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, pollMs));
 }

@@ -63,8 +63,9 @@ import {
   rateFault,
   starveFault,
 } from './fault-commands.ts';
+import { untilMembersListen } from './member-ports.ts';
 import { writtenSince } from './process-log.ts';
-import { monotonicMs, setTimeout } from './real-time.ts';
+import { monotonicMs, nextPoll } from './real-time.ts';
 import type { SupervisorProcess } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
 import { acceptedCodes, type Warnings } from './warnings.ts';
@@ -74,8 +75,6 @@ const timeoutMs = 10_000;
 const recoveryMs = 30_000;
 /** How long followers may take to hear of a leader that has just been elected. */
 const followMs = 1_000;
-/** The time between two polls of the cluster. */
-const pollMs = 20;
 
 const messageKeys = { for: true, messages: true, flap: true } as const;
 const linkKeys = { ...messageKeys, member: true, links: true } as const;
@@ -116,6 +115,7 @@ export class RunningCluster implements Cluster {
   readonly #resets = new SerialQueue();
   /** Pending calls that change the cluster. The supervisor may not have received all their requests yet. */
   readonly #changes = new Activity();
+  #cancelled = new AbortController().signal;
 
   constructor(supervisor: SupervisorProcess, warnings: Warnings) {
     this.#warnings = warnings;
@@ -171,6 +171,10 @@ export class RunningCluster implements Cluster {
         'no log is available, because the log history could not be written: check the permissions and free space of stateDir',
       );
     return writtenSince(status.startedAt, status.history, name);
+  }
+
+  summary(): Promise<string> {
+    return this.#supervisor.summary();
   }
 
   async kill(target: Target, options: KillOptions = {}): Promise<Fault> {
@@ -305,15 +309,20 @@ export class RunningCluster implements Cluster {
     return this.#changes.track(async () => {
       // The table of faults is loaded only by programs that use it.
       const { parseFaultLine } = await import('./fault-line.ts');
-      const command = parseFaultLine(line, (text) => this.qualify(qualifier('bare-share', text)));
+      const command = parseFaultLine(line, (text) => this.qualify(qualifier('bare-share', text), { isReleased: true }));
       const reply = await this.#carryOut(command);
       return { ...reply, fault: command.type === 'list' || command.type === 'heal' ? null : this.#faultOf(reply) };
     });
   }
 
-  /** Adds an item that the field `warnings` of a session has too. */
-  qualify(item: Qualifier): void {
-    this.#warnings.add([item], { isReleased: true });
+  /** Adds an item to the current test. `isReleased`: the field `warnings` of a session has it too. */
+  qualify(item: Qualifier, { isReleased = false } = {}): void {
+    this.#warnings.add([item], { isReleased });
+  }
+
+  /** Later waits for a leader, or for members to catch up, reject with `timed-out` when `signal` aborts. */
+  cancelWaitsOn(signal: AbortSignal): void {
+    this.#cancelled = signal;
   }
 
   acceptWarnings(...codes: readonly string[]): void {
@@ -515,7 +524,8 @@ export class RunningCluster implements Cluster {
     const heal = async (): Promise<void> => {
       const { faults } = await this.#execute({ type: 'list' });
       const ids = injected.map(({ id }) => id).filter((id) => faults.some((active) => active.id === id));
-      if (ids.length > 0) await this.#execute({ type: 'heal', ids });
+      // A timed fault may have healed itself a moment ago.
+      await (ids.length > 0 ? this.#execute({ type: 'heal', ids }) : this.#untilMembersListen());
     };
     const targets = [...new Set(injected.flatMap((facts) => facts.targets))];
     return { id: fault.id, targets, ...(lostWrites && { lostWrites }), heal, [Symbol.asyncDispose]: heal };
@@ -593,7 +603,15 @@ export class RunningCluster implements Cluster {
       this.#warnings.add(qualifiersOf('no-effect', ineffectiveWarnings(fault.faults)), { isReleased: true });
       await this.#judge({ type: 'healed' });
     }
+    if (command.type === 'heal' || command.type === 'restart') await this.#untilMembersListen();
     return fault;
+  }
+
+  async #untilMembersListen(): Promise<void> {
+    if (this.members.length === 0) return;
+    const processes = async () => (await this.#supervisor.ask({ command: 'status', names: [] })).status.processes;
+    for (const name of await untilMembersListen(processes, timeoutMs))
+      this.qualify(qualifier('slow-start', `${name} accepts no connection after ${timeoutMs / 1_000} s: see its log`));
   }
 
   /** If there are several clusters, this is about the first. */
@@ -618,14 +636,12 @@ export class RunningCluster implements Cluster {
       const problem = problemOf(ofEtcds);
       return problem === null ? ok(ofEtcds) : err(problem);
     };
-    const reached = await pollUntil(poll, { timeoutMs: withinMs, pause: nextPoll, nowMs: monotonicMs });
-    if (!reached.ok) throw new ClusterError('timed-out', `after ${withinMs} ms: ${reached.error}`);
+    const signal = this.#cancelled;
+    const reached = await pollUntil(poll, { timeoutMs: withinMs, signal, pause: nextPoll, nowMs: monotonicMs });
+    if (!reached.ok)
+      throw new ClusterError('timed-out', `${signal.aborted ? 'cancelled' : `after ${withinMs} ms`}: ${reached.error}`);
     return reached.value;
   }
-}
-
-function nextPoll(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, pollMs));
 }
 
 /** Whether a fault that is over had an effect. A run forgets its oldest events; then the fault counts. */

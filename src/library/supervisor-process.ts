@@ -36,7 +36,8 @@ export async function startSupervisor(
 export class SupervisorProcess {
   readonly ready: HostReady;
   readonly #host: HostProcess;
-  #closing: Promise<void> | null = null;
+  /** Resolves to the last summary. */
+  #closing: Promise<string> | null = null;
 
   constructor(host: HostProcess, ready: HostReady) {
     this.#host = host;
@@ -68,10 +69,16 @@ export class SupervisorProcess {
     return this.#closing === null ? this.#host.judge(event) : [];
   }
 
+  /** Never rejects, so that it cannot hide the error of a test. Only a host that was killed leaves no summary. */
+  async summary(): Promise<string> {
+    const text = await (this.#closing ?? this.#host.summary());
+    return text === '' && !this.#host.isThere ? this.#ended().message : text;
+  }
+
   /** Ends the run, and resolves when nothing of it is left. */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#closing ??= this.#host.close();
-    return this.#closing;
+    await this.#closing;
   }
 
   #ended(): ClusterError {

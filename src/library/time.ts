@@ -10,10 +10,16 @@ export function milliseconds(time: Time, option: string): number {
 
 /** Does the same for a time that may be negative. */
 export function signedMilliseconds(time: Time, option: string): number {
+  if (isDuration(time)) return signedMilliseconds(time.total('milliseconds'), option);
   const parsed = typeof time === 'string' ? parseDuration(time) : null;
   const ms = typeof time === 'number' ? time : parsed?.ok === true ? Number(parsed.value / 1_000_000n) : Number.NaN;
   if (!Number.isFinite(ms)) throw wrongTime(time, option);
   return Math.round(ms);
+}
+
+/** Recognizes a `Temporal.Duration` by its method, so that one from a polyfill counts too. */
+export function isDuration(value: unknown): value is Extract<Time, object> {
+  return typeof value === 'object' && value !== null && 'total' in value && typeof value.total === 'function';
 }
 
 function wrongTime(time: Time, option: string): TypeError {

@@ -27,6 +27,7 @@ const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
   'no-tap': ['scenario', 'search', 'test', 'library'],
   'out-of-reach': ['search'],
   'unknown-option': ['library'],
+  'dropped-option': ['library'],
   'ignored-exit-code': ['scenario', 'search'],
   'background-process': ['scenario', 'search'],
   'bare-share': ['scenario', 'search', 'library'],

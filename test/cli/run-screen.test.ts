@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { readableLine } from '../../src/cli/last-words.ts';
 import { summaryOf } from '../../src/cli/run-screen.ts';
+import { readableLine } from '../../src/supervisor/output/readable-line.ts';
 import { leaderKilled, nothingRuns } from '../ui/observations.ts';
 
 it('sums a run up, and names the command for its output only if that was kept', () => {

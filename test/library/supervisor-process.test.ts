@@ -12,7 +12,7 @@ it.each([
   [true, 'closed'],
 ])('if close() is called during a request (%s), its failure has the code %s', async (closes, code) => {
   const control = join(scratchFolder(), 'control');
-  const supervisor = new SupervisorProcess({ close: async () => {} } as Parts[0], { control } as Parts[1]);
+  const supervisor = new SupervisorProcess({ close: async () => '' } as Parts[0], { control } as Parts[1]);
   const server = createServer((socket) => {
     if (closes) void supervisor.close();
     socket.resume().end(`${JSON.stringify({ ok: false, error: 'the run was stopped during the fault' })}\n`);

@@ -39,6 +39,9 @@ interface Commands {
   readonly 'accept-warnings': { readonly codes: readonly string[] };
   readonly log: Named;
   readonly 'last-lines': object;
+  readonly summary: object;
+  readonly warn: { readonly code: 'dropped-option'; readonly text: string };
+  readonly cancel: { readonly id?: string };
   readonly close: object;
 }
 
@@ -105,6 +108,9 @@ const commands: { readonly [C in keyof Commands]: Required<Fields<Commands[C]>> 
   'accept-warnings': { codes: listOf(anyText) },
   log: { name: anyText },
   'last-lines': {},
+  summary: {},
+  warn: { code: oneOf(['dropped-option']), text: anyText },
+  cancel: { id: text },
   close: {},
 };
 

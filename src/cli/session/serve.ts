@@ -22,7 +22,8 @@ export async function serveSession(): Promise<number> {
   process.stdin.once('end', () => exitAfter(parent));
   let hasFailed = false;
   try {
-    for await (const line of createInterface({ input: process.stdin })) {
+    const lines = createInterface({ input: process.stdin }).on('line', (line) => session.preview(line));
+    for await (const line of lines) {
       if (line.trim() === '') continue;
       const reply = await session.answer(line);
       hasFailed ||= !reply.ok;

@@ -18,6 +18,9 @@ export class Session {
   readonly #faults = new Map<string, { readonly fault: Fault; readonly start: BlockStart }>();
   #started: RunningCluster | null = null;
   #isClosed = false;
+  /** How many requests `cancel` have arrived, and have no reply yet. `#cancelled` is aborted while there are any. */
+  #pendingCancels = 0;
+  #cancelled = new AbortController();
 
   constructor(show: ShowQualifier) {
     this.#show = show;
@@ -27,10 +30,19 @@ export class Session {
     return this.#isClosed;
   }
 
+  /** Call it with each line as it arrives, because `cancel` acts on the requests before it. */
+  preview(line: string): void {
+    const request = parseSessionRequest(line);
+    if (!request.ok || request.value.command !== 'cancel') return;
+    this.#pendingCancels++;
+    this.#cancelled.abort();
+  }
+
   /** Answers one line. Call it again only when it has resolved. */
   async answer(line: string): Promise<Reply> {
     const request = parseSessionRequest(line);
     if (!request.ok) return { ok: false, code: 'bad-request', error: request.error };
+    this.#started?.cancelWaitsOn(this.#cancelled.signal);
     try {
       const result = (await this.#execute(request.value)) ?? null;
       return { ok: true, result, cluster: this.#started && addressesOf(this.#started) };
@@ -88,6 +100,13 @@ export class Session {
         return this.#cluster.log(fields.name);
       case 'last-lines':
         return lastLines(this.#cluster);
+      case 'summary':
+        return this.#cluster.summary();
+      case 'warn':
+        return this.#cluster.qualify(qualifier(fields.code, fields.text));
+      case 'cancel':
+        if (--this.#pendingCancels === 0) this.#cancelled = new AbortController();
+        return fields.id;
       case 'close':
         return this.#close();
     }
@@ -96,7 +115,9 @@ export class Session {
   async #fault(line: string): Promise<object> {
     const { fault, ...reply } = await this.#cluster.executeLine(line);
     if (reply.hint !== undefined)
-      this.#cluster.qualify(qualifier('no-effect-yet', `${line} has shown no effect yet: ${reply.hint}`));
+      this.#cluster.qualify(qualifier('no-effect-yet', `${line} has shown no effect yet: ${reply.hint}`), {
+        isReleased: true,
+      });
     if (fault !== null) this.#faults.set(fault.id, { fault, start: await this.#cluster.beginDuring(fault) });
     return {
       id: fault?.id ?? '',

@@ -75,16 +75,28 @@ it('says what is wrong with each request, goes on, and exits with 1', async () =
   });
 });
 
-it('does not let a fault without effect pass', async () => {
+it('does not let a fault without effect pass, cancels only earlier waits, and summarizes the test', async () => {
   const { replies } = await session(
     { command: 'start', members: 1, links: true },
     { command: 'endpoints-of', name: 'idle' },
     { command: 'fault', fault: 'partition --isolate idle' },
     { command: 'heal', id: 'f1' },
+    { command: 'new-leader', within: '1h' },
+    { command: 'cancel', id: 'c1' },
+    { command: 'new-leader', within: 50 },
+    { command: 'warn', code: 'dropped-option', text: 'tls is dropped' },
+    { command: 'summary' },
+    { command: 'last-lines' },
   );
   expect(replies.slice(2)).toMatchObject([
     { warnings: [expect.stringContaining('no effect')] },
     { code: 'inconclusive' },
+    { code: 'timed-out', error: expect.stringContaining('cancelled') },
+    { result: 'c1' },
+    { code: 'timed-out', error: expect.stringContaining('after 50 ms') },
+    { warnings: [], qualifiers: [{ level: 'warning', code: 'dropped-option' }] },
+    { result: expect.stringContaining('fault f1 is healed') },
+    { result: expect.stringContaining('etcd1 | {') },
   ]);
 });
 

@@ -62,9 +62,20 @@ describe('a cluster of three members', () => {
     expect(second.name).not.toBe(first.name);
     expect(second.term).toBeGreaterThan(first.term);
     await killed.heal();
+    expect(await isServed(first.endpoint)).toBe(true);
     await killed.heal();
     await cluster.caughtUp();
     expect(await healthOf(first.endpoint)).toEqual({ health: 'true', reason: '' });
+  });
+
+  it('has a member that accepts connections after its restart, also without a quorum', async () => {
+    await cluster.kill('etcd2');
+    await cluster.kill('etcd3');
+    await cluster.restart('etcd1');
+    expect.soft(await isServed(cluster.endpoints[0] ?? '')).toBe(true);
+    await cluster.heal();
+    expect.soft(await Promise.all(cluster.endpoints.map(isServed))).toEqual([true, true, true]);
+    await cluster.caughtUp({ within: '1m' });
   });
 
   it('is led by the member that it is told to, also if that leads already', async () => {
@@ -134,7 +145,7 @@ describe('a cluster of a program', () => {
     expect(JSON.parse(header)).toMatchObject({ electionTimeoutMs: 2_000 });
   });
 
-  it('has the ETCD_ variables of .env, but not the config file of another etcd', () => {
+  it('has the ETCD_ variables of .env, but neither the config file of another etcd nor the watch mode of Node', () => {
     const project = mkdtempSync(join(scratch, 'project-'));
     writeFileSync(join(project, '.env'), 'ETCD_QUOTA_BACKEND_BYTES=123456789\n');
     const script = `require(${JSON.stringify(join(root, 'dist'))}).startCluster({ members: 1 }).then(async (cluster) => {
@@ -142,7 +153,7 @@ describe('a cluster of a program', () => {
       await cluster.close();
     })`;
     // With a config file, etcd would ignore all variables, and open the ports and the data of the project's own etcd.
-    const env = { ETCD_CONFIG_FILE: 'etcd.yml' };
+    const env = { ETCD_CONFIG_FILE: 'etcd.yml', WATCH_REPORT_DEPENDENCIES: '1' };
     const { stdout } = execaSync(process.execPath, ['-e', script], { cwd: project, env });
     expect(Number(/^etcd_server_quota_backend_bytes (.*)$/m.exec(stdout)?.[1])).toBe(123_456_789);
   });

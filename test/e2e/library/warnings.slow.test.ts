@@ -63,10 +63,15 @@ it('each test of a shared cluster is judged by itself', { timeout: 120_000 }, as
   expect(() => cluster.acceptWarnings('crsh')).toThrow('did you mean crash?');
 });
 
-it('check() names a dead member, and close() reports its crash', async () => {
+it('check() names a dead member, and close() and summary() report its crash', async () => {
   const folder = newFolder();
-  writeFileSync(join(folder, 'Procfile'), 'etcd: etcd\n');
+  writeFileSync(
+    join(folder, 'Procfile'),
+    'etcd: etcd\nweb: echo redis://a:secret@host; printf unfinished; exec sleep 600\n',
+  );
   const cluster = await start({ procfile: join(folder, 'Procfile'), members: 3 });
+  await cluster.during(cluster.kill('etcd3'), () => {});
+  await cluster.caughtUp({ within: '1m' });
   await cluster.load();
   const status = async () => {
     const { stdout } = await execa(bin, ['status', '--json'], { env: cluster.env });
@@ -78,6 +83,11 @@ it('check() names a dead member, and close() reports its crash', async () => {
 
   await expect(cluster.check()).rejects.toThrow('etcd2 has exited');
   await expect(cluster.close()).rejects.toThrow(/etcd2 terminated by SIGKILL.*\[crash\]/);
+
+  const summary = await cluster.summary();
+  expect(summary).toMatch(/leads in term.*f1: etcd3 is killed.*etcd2 terminated by SIGKILL unexpectedly.*^etcd2 \| /ms);
+  expect(summary).toContain('web | redis://a:***@host\nweb | unfinished');
+  expect(summary).not.toMatch(/^etcd[13] \| /m);
 });
 
 it('a session sends new items beside warnings, and fails its close', async () => {

@@ -1,0 +1,44 @@
+/** Waits until starting members accept connections. Readiness would also need a quorum, which a test may withhold. */
+
+import { createConnection } from 'node:net';
+import { pollUntil } from '../base/poll-until.ts';
+import type { ProcessStatus } from '../supervisor/control/protocol.ts';
+import { monotonicMs, nextPoll } from './real-time.ts';
+
+const connectTimeoutMs = 1_000;
+
+type MemberStatus = Pick<ProcessStatus, 'name' | 'state' | 'ready' | 'paused' | 'clientUrl'>;
+
+/**
+ * Resolves to the names of the members whose client port is still closed after `timeoutMs`. Does not wait for a member
+ * that is paused or has exited. Rejects if `processes` does.
+ */
+export async function untilMembersListen(
+  processes: () => Promise<readonly MemberStatus[]>,
+  timeoutMs: number,
+): Promise<readonly string[]> {
+  const listening = new Set<string>();
+  const poll = async () => {
+    const closed: string[] = [];
+    for (const { name, state, ready, paused, clientUrl } of await processes()) {
+      if (state !== 'running' || ready || paused || !clientUrl?.startsWith('http') || listening.has(name)) continue;
+      if (await acceptsConnection(new URL(clientUrl))) listening.add(name);
+      else closed.push(name);
+    }
+    return { ok: closed.length === 0, closed };
+  };
+  return (await pollUntil(poll, { timeoutMs, pause: nextPoll, nowMs: monotonicMs })).closed;
+}
+
+/** Skips the TLS handshake, because etcd completes none until it has joined a quorum. */
+function acceptsConnection({ protocol, hostname, port }: URL): Promise<boolean> {
+  const socket = createConnection({
+    host: hostname.replace(/^\[|\]$/g, ''),
+    port: Number(port || (protocol === 'https:' ? 443 : 80)),
+    timeout: connectTimeoutMs,
+  });
+  return new Promise<boolean>((resolve) => {
+    socket.once('connect', () => resolve(true));
+    socket.once('timeout', () => resolve(false)).on('error', () => resolve(false));
+  }).finally(() => socket.destroy());
+}

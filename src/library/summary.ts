@@ -1,0 +1,58 @@
+/** The text of `summary()`: what a failed test prints about its cluster. Pure. */
+
+import { counted } from '../base/english.ts';
+import { plainText } from '../base/plain-text.ts';
+import { maskPasswords } from '../base/shown-url.ts';
+import { exactTimeOfDay } from '../base/time-of-day.ts';
+import type { ProcessOutput } from '../chaos/result/result.ts';
+import { crashErrorOf } from '../chaos/runner/logs/crash-error.ts';
+import { readableLine } from '../supervisor/output/readable-line.ts';
+
+export interface SummaryEvent {
+  /** Unix time. */
+  readonly atMs: number;
+  readonly text: string;
+}
+
+export interface SummaryOutput extends ProcessOutput {
+  readonly hasCrashed: boolean;
+}
+
+const linesMax = 30;
+/** The events leave this many lines to the output, if there is any. */
+const outputLinesMin = 15;
+const outputsMax = 7;
+
+/** Returns the latest events and then the last lines of each output, crashes first, in about 30 lines. */
+export function summaryText(events: readonly SummaryEvent[], outputs: readonly SummaryOutput[]): string {
+  const written = outputs
+    .filter(({ lines }) => lines.length > 0)
+    .toSorted((a, b) => Number(b.hasCrashed) - Number(a.hasCrashed));
+  const timeline = eventLines(events, written.length === 0 ? linesMax : linesMax - outputLinesMin);
+
+  const shown = written.slice(0, outputsMax);
+  const omitted = written.slice(outputsMax).map(({ name }) => name);
+  const linesEach = Math.floor((linesMax - timeline.length) / shown.length);
+  const lines = [
+    ...timeline,
+    ...shown.flatMap((output) => outputLines(output, linesEach)),
+    ...(omitted.length === 0 ? [] : [`… log() has the output of ${omitted.join(', ')}`]),
+  ];
+  return plainText(lines.join('\n'));
+}
+
+function eventLines(events: readonly SummaryEvent[], count: number): readonly string[] {
+  const lines = events
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .map(({ atMs, text }) => `${exactTimeOfDay(atMs)}  ${maskPasswords(text)}`);
+  if (lines.length <= count) return lines;
+  return [`… ${counted(lines.length - count + 1, 'earlier event')}`, ...lines.slice(1 - count)];
+}
+
+/** The error of a crash is kept, even if a long stack trace follows it. */
+function outputLines({ name, lines, hasCrashed }: SummaryOutput, count: number): readonly string[] {
+  const last = lines.slice(-count);
+  const error = hasCrashed && lines.length > count ? crashErrorOf(lines) : undefined;
+  const chosen = error === undefined || last.includes(error) ? last : [error, ...last.slice(1)];
+  return chosen.map((line) => `${name} | ${readableLine(maskPasswords(line))}`);
+}
