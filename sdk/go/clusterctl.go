@@ -17,7 +17,8 @@ import (
 )
 
 // Options are the fields of a request, as docs/reference/session.md lists them: Options{"members": 5}.
-// A time is a [time.Duration], or a string such as "5s". An unknown name fails the test.
+// A time is a [time.Duration], or a string such as "5s". An unknown name fails the test,
+// and so does a [time.Duration] inside "flags".
 type Options map[string]any
 
 // A Member is one etcd of the cluster.
@@ -58,7 +59,7 @@ type Cluster struct {
 }
 
 // Start returns a new cluster, by default of three members, once it has a leader. The cluster ends
-// with the test, even if the test is killed. A test that fails logs the members' last lines.
+// with the test, even if the test is killed. A test that fails logs a summary of what happened.
 //
 // Warnings go to standard error. With the option "failOnWarnings", they also fail the test, at the
 // next [Cluster.Reset] or at its end.
@@ -183,8 +184,9 @@ func (c *Cluster) logIfFailed() {
 		return
 	}
 	var lines string
-	if err := c.Call("last-lines", &lines); err != nil {
+	// An older program has no summary.
+	if err := c.Call("summary", &lines); err != nil && c.Call("last-lines", &lines) != nil {
 		lines = err.Error()
 	}
-	c.t.Logf("the last lines of the cluster:\n%s", lines)
+	c.t.Logf("summary of the cluster:\n%s", lines)
 }

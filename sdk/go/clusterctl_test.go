@@ -44,9 +44,9 @@ func TestResetHealsAndEmpties(t *testing.T) {
 	}
 }
 
-func TestFailureShowsLastLinesAndLeavesNoData(t *testing.T) {
+func TestFailureShowsTheSummaryAndLeavesNoData(t *testing.T) {
 	var dataDir string
-	wantFailure(t, "etcd1 | ", func(t testing.TB) {
+	wantFailure(t, "etcd1 leads in term", func(t testing.TB) {
 		c := clusterctl.Start(t, clusterctl.Options{"members": 1})
 		dataDir = c.Members[0].DataDir
 		c.Fault("kill nobody")
@@ -64,6 +64,25 @@ func TestWarningFailsTheTestUnlessItIsAccepted(t *testing.T) {
 	c := clusterctl.Start(t, clusterctl.Options{"members": 1, "failOnWarnings": true})
 	c.AcceptWarnings("fault-already-over")
 	c.During("restart etcd1", func(clusterctl.Fault) {})
+}
+
+func TestStartLeavesNoGoroutine(t *testing.T) {
+	clusterctl.Start(t, clusterctl.Options{"members": 1, "readyWithin": time.Minute})
+	stacks := make([]byte, 1<<20)
+	if all := string(stacks[:runtime.Stack(stacks, true)]); strings.Contains(all, "os/exec") {
+		t.Errorf("a leak check would report one of these:\n%s", all)
+	}
+}
+
+func TestDurationInFlagsIsRefused(t *testing.T) {
+	for _, flags := range []any{
+		clusterctl.Options{"election-timeout": time.Second},
+		map[string]time.Duration{"election-timeout": time.Second},
+	} {
+		wantFailure(t, "flags.election-timeout: a time.Duration", func(t testing.TB) {
+			clusterctl.Start(t, clusterctl.Options{"members": 1, "flags": flags})
+		})
+	}
 }
 
 func TestMissingOrOtherProgramSaysHowToInstall(t *testing.T) {

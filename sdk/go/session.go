@@ -1,13 +1,14 @@
 package clusterctl
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/exec"
+	"reflect"
 	"sync"
 	"time"
 )
@@ -30,7 +31,7 @@ type session struct {
 	process     *exec.Cmd
 	requests    io.Writer
 	replies     *json.Decoder
-	stderr      bytes.Buffer // may be read once the process has ended
+	stderr      *os.File // unlinked; a buffer would need a goroutine, which leak checks report
 	hasAnswered bool
 }
 
@@ -55,9 +56,20 @@ func (q qualifier) String() string {
 	return fmt.Sprintf("%s: %s [%s]", q.Level, q.Text, q.Code)
 }
 
-func openSession() (*session, error) {
+func openSession() (_ *session, err error) {
 	s := &session{process: exec.Command(cmp.Or(os.Getenv("CLUSTERCTL_PROGRAM"), "clusterctl"), "session")}
-	s.process.Stderr = &s.stderr
+	if s.stderr, err = os.CreateTemp("", "clusterctl-stderr-"); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			_ = s.stderr.Close()
+		}
+	}()
+	if err := os.Remove(s.stderr.Name()); err != nil {
+		return nil, err
+	}
+	s.process.Stderr = s.stderr
 	stdin, err := s.process.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -75,7 +87,11 @@ func openSession() (*session, error) {
 
 // ask sends a request and waits for its reply. The caller holds mu.
 func (s *session) ask(command string, result any, options []Options) (r reply, err error) {
-	line, err := json.Marshal(request(command, options))
+	fields := request(command, options)
+	if err := checkFlags(fields["flags"]); err != nil {
+		return r, err
+	}
+	line, err := json.Marshal(fields)
 	if err != nil {
 		return r, err
 	}
@@ -108,12 +124,29 @@ func request(command string, options []Options) Options {
 	return fields
 }
 
+// checkFlags refuses a duration in any type of map, because JSON would turn it into nanoseconds.
+func checkFlags(flags any) error {
+	const reason = `is ambiguous, because the flags of etcd differ in their units: ` +
+		`pass a number such as 1000, or a string such as "5s"`
+	value := reflect.ValueOf(flags)
+	if value.Kind() != reflect.Map {
+		return nil
+	}
+	for _, name := range value.MapKeys() {
+		if _, ok := value.MapIndex(name).Interface().(time.Duration); ok {
+			return &Error{Code: "bad-request", Message: fmt.Sprintf("flags.%v: a time.Duration %s", name, reason)}
+		}
+	}
+	return nil
+}
+
 // abandon ends a program that does not answer, and returns an error with what it has said.
 func (s *session) abandon(cause error) error {
 	// Both fail if it has ended already.
 	_ = s.process.Process.Kill()
 	_ = s.process.Wait()
-	message := fmt.Sprintf("%s gave no answer (%v)\n%s", s.process, cause, &s.stderr)
+	stderr, _ := io.ReadAll(io.NewSectionReader(s.stderr, 0, math.MaxInt64)) // empty once the file is closed
+	message := fmt.Sprintf("%s gave no answer (%v)\n%s", s.process, cause, stderr)
 	if !s.hasAnswered {
 		message += howToInstall
 	}
@@ -125,4 +158,5 @@ func (s *session) wait() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_ = s.process.Wait()
+	_ = s.stderr.Close()
 }

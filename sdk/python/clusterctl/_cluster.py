@@ -8,6 +8,7 @@ import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from datetime import timedelta
 from os import PathLike
 from typing import Any, Literal
 from urllib.parse import urlsplit
@@ -60,7 +61,7 @@ class Fault:
 class Cluster:
     """A new cluster, by default of three members. It ends with `close()`, its `with` block, or this process.
 
-    A time is a number of seconds, or a string such as "500ms". Whatever fails raises ClusterError.
+    A time is a number of seconds, a timedelta, or a string such as "500ms". Whatever fails raises ClusterError.
     With `fail_on_warnings`, so does the next `reset()` or `close()` after a warning.
     """
 
@@ -86,7 +87,7 @@ class Cluster:
         snapshot: str | PathLike[str] | None = None,
         env: Mapping[str, str] | None = None,
         state_dir: str | PathLike[str] | None = None,
-        ready_within: float | str | None = None,
+        ready_within: float | str | timedelta | None = None,
         fail_on_warnings: bool = False,
         accept_warnings: Sequence[str] | None = None,
     ) -> None:
@@ -120,19 +121,19 @@ class Cluster:
         """Heals all faults."""
         self.call("heal")
 
-    def leader(self, *, within: float | str | None = None) -> Leader:
+    def leader(self, *, within: float | str | timedelta | None = None) -> Leader:
         """Waits for a leader that a quorum follows, by default for ten seconds."""
         return _leader(self.call("leader", within=within))
 
-    def new_leader(self, *, within: float | str | None = None) -> Leader:
+    def new_leader(self, *, within: float | str | timedelta | None = None) -> Leader:
         """Waits for a leader that was elected after the last fault or, without one, after the first leader."""
         return _leader(self.call("new-leader", within=within))
 
-    def caught_up(self, *, within: float | str | None = None) -> None:
+    def caught_up(self, *, within: float | str | timedelta | None = None) -> None:
         """Waits until every running member has applied what is committed now."""
         self.call("caught-up", within=within)
 
-    def reset(self, *, root_password: str | None = None, within: float | str | None = None) -> None:
+    def reset(self, *, root_password: str | None = None, within: float | str | timedelta | None = None) -> None:
         """Heals all faults, and deletes all keys, leases, users and roles. Clients stay connected."""
         self.call("reset", root_password=root_password, within=within)
 
@@ -143,6 +144,10 @@ class Cluster:
     def log(self, name: str) -> str:
         """Returns what a process has written since the cluster was started."""
         return str(self.call("log", name=name))
+
+    def summary(self) -> str:
+        """Returns about 30 lines for a failed test: faults, exits and leaders, and the last lines of your processes."""
+        return str(self.call("summary"))
 
     def call(self, command: str, **fields: object) -> Any:
         """Sends any request, and returns its result. The names of fields may be in snake_case."""
@@ -190,9 +195,23 @@ def _print_qualifiers(reply: Any) -> None:
 def _field(name: str, value: object) -> tuple[str, object]:
     """Returns a field as the protocol has it: in camelCase, and with times in milliseconds."""
     name = re.sub("_(.)", lambda match: match[1].upper(), name)
+    if name == "flags" and isinstance(value, Mapping):
+        _check_flags(value)
+    if name in _TIMES and isinstance(value, timedelta):
+        value = value.total_seconds()
     if name in _TIMES and isinstance(value, (int, float)):
         return name, value * 1000
     return name, dict(value) if isinstance(value, Mapping) else value
+
+
+def _check_flags(flags: Mapping[str, object]) -> None:
+    for name, value in flags.items():
+        if isinstance(value, timedelta):
+            raise ClusterError(
+                f"flags.{name}: a timedelta is ambiguous, because the flags of etcd differ in their units: "
+                'pass a number such as 1000, or a string such as "5s"',
+                "bad-request",
+            )
 
 
 def _leader(result: Any) -> Leader:

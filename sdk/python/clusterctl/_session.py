@@ -8,7 +8,8 @@ import threading
 from contextlib import suppress
 from importlib import metadata
 from subprocess import PIPE, Popen
-from typing import Any
+from typing import IO, Any
+from uuid import uuid4
 
 
 class ClusterError(Exception):
@@ -23,14 +24,17 @@ class Session:
     def __init__(self) -> None:
         self._program = _find_program()
         self._lock = threading.Lock()
+        # Stays set if Ctrl-C or a test's timeout interrupts a call.
+        self._has_unread_reply = False
         try:
-            self._process = Popen([self._program, "session"], stdin=PIPE, stdout=PIPE)
+            # In the terminal's process group, it would get a Ctrl-C that is meant for the debugger.
+            self._process = Popen([self._program, "session"], stdin=PIPE, stdout=PIPE, start_new_session=True)
         except OSError as error:
             advice = "install the wheel (docs/guides/python.md), or name the program in CLUSTERCTL_PROGRAM"
             raise ClusterError(f"cannot run {self._program} ({error.strerror}): {advice}", "not-ready") from None
 
     def ask(self, request: dict[str, object]) -> Any:
-        """Returns the reply. Threads take turns."""
+        """Returns the reply. Threads take turns. The reply also has the qualifiers of interrupted requests."""
         line = json.dumps(request, default=os.fspath).encode() + b"\n"
         requests, replies = self._process.stdin, self._process.stdout
         assert requests and replies
@@ -38,30 +42,49 @@ class Session:
             if requests.closed:
                 raise ClusterError("the cluster is closed")
             try:
+                missed = _cancel(requests, replies) if self._has_unread_reply else []
+                self._has_unread_reply = True
                 requests.write(line)
                 requests.flush()
-                return json.loads(replies.readline())
+                reply = json.loads(replies.readline())
+                self._has_unread_reply = False
+                return {**reply, "qualifiers": missed + reply.get("qualifiers", [])}
             except (BrokenPipeError, ValueError):
                 self._end()
                 raise ClusterError(f"{self._program} session gave no answer: see its standard error") from None
-            except BaseException:
-                # After Ctrl-C or a test's time-out, the next request would get the reply to this one.
-                self._end()
-                raise
 
     def close(self) -> Any:
-        """Returns the reply to `close`, or None if the session had ended already."""
-        reply = None
-        # Closing the input would not be enough, because a forked process may have a copy of it.
-        with suppress(ClusterError):
-            reply = self.ask({"command": "close"})
-        with self._lock:
-            self._end()
-        return reply
+        """Returns the reply to `close`, or None if the session had ended or its last request was interrupted."""
+        try:
+            with self._lock:
+                if self._has_unread_reply:  # a start, for example, cannot be cancelled
+                    return None
+            # Closing the input would not be enough, because a forked process may have a copy of it.
+            return self.ask({"command": "close"})
+        except ClusterError:
+            return None
+        finally:
+            with self._lock:
+                self._end()
 
     def _end(self) -> None:
         with suppress(BrokenPipeError), self._process:
             self._process.terminate()
+
+
+def _cancel(requests: IO[bytes], replies: IO[bytes]) -> list[Any]:
+    """Cancels the waits of interrupted requests, skips their replies, and returns their qualifiers."""
+    # An interruption can cut a line in either direction, so counting replies would not be reliable.
+    cancel_id = uuid4().hex
+    requests.write(b"\n" + json.dumps({"command": "cancel", "id": cancel_id}).encode() + b"\n")
+    requests.flush()
+    qualifiers = []
+    for line in replies:
+        with suppress(ValueError):
+            qualifiers += json.loads(line).get("qualifiers", [])
+        if cancel_id.encode() in line:
+            break
+    return qualifiers
 
 
 def _find_program() -> str:

@@ -1,6 +1,6 @@
 """The fixture `etcd_cluster`. pytest finds this module through the wheel's entry point."""
 
-from collections.abc import Generator, Iterator
+from collections.abc import Generator, Iterator, Mapping
 from typing import Any
 
 import pytest
@@ -10,10 +10,39 @@ from . import Cluster, ClusterError
 
 @pytest.fixture
 def etcd_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """An etcd cluster for this test alone. `@pytest.mark.etcd_cluster(members=5)` gives it options."""
-    marker = request.node.get_closest_marker("etcd_cluster")
-    with Cluster(*marker.args, **marker.kwargs) if marker else Cluster() as cluster:
+    """An etcd cluster for this test alone.
+
+    The closest `@pytest.mark.etcd_cluster(members=5)` gives it options. A dict as indirect parameter overrides them.
+    """
+    marker = request.node.get_closest_marker("etcd_cluster") or pytest.mark.etcd_cluster.mark
+    parameter = getattr(request, "param", {})
+    overrides = parameter if isinstance(parameter, Mapping) else {}
+    with Cluster(*marker.args, **{**marker.kwargs, **overrides}) as cluster:
+        if dropped := ", ".join(sorted(_dropped_options(request.node).difference(overrides))):
+            text = f"only the closest etcd_cluster marker applies, which drops {dropped}: set all options in one marker"
+            cluster.call("warn", code="dropped-option", text=text)
+        if parameter is not None and not isinstance(parameter, Mapping):
+            text = f"etcd_cluster ignores a parameter of type {type(parameter).__name__}"
+            cluster.call("warn", code="dropped-option", text=f'{text}: pass a dict such as {{"members": 5}}')
         yield cluster
+
+
+def _dropped_options(item: pytest.Item) -> set[str]:
+    """Returns the options of other markers that the closest marker lacks.
+
+    A test may override a value of its class or module. But a different value on the same node, as in the marks of a
+    `pytest.param`, can never apply, so it counts as dropped.
+    """
+    markers = list(item.iter_markers_with_node("etcd_cluster"))
+    if not markers:
+        return set()
+    closest_node, closest = markers[0]
+    return {
+        name
+        for node, marker in markers[1:]
+        for name, value in marker.kwargs.items()
+        if name not in closest.kwargs or (node is closest_node and value != closest.kwargs[name])
+    }
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -41,14 +70,14 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 # The newer `wrapper=True` would break every test run in an environment with an older pytest.
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
-    """Adds the last lines of each cluster among a test's fixtures to the report of its failure."""
+    """Adds the summary of each cluster among a test's fixtures to the report of its failure."""
     report = (yield).get_result()
     if not report.failed or report.when == "teardown":
         return
     for name, value in getattr(item, "funcargs", {}).items():
         if isinstance(value, Cluster):
             try:
-                lines = value.call("last-lines")
+                lines = value.summary()
             except ClusterError as error:
                 lines = str(error)
-            report.sections.append((f"Last lines of {name}", lines))
+            report.sections.append((f"Summary of {name}", lines))

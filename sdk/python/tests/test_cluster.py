@@ -1,6 +1,10 @@
 """Tests the installed wheel. test/long/without-node.deep.test.ts builds it, and runs these."""
 
 import json
+import signal
+import subprocess
+import sys
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 from urllib.request import urlopen
@@ -43,9 +47,72 @@ def test_block_ends_the_cluster_and_keeps_a_state_dir(tmp_path: Path) -> None:
     cluster.close()
 
 
-def test_failure_shows_last_lines(pytester: pytest.Pytester) -> None:
-    pytester.makepyfile("def test_it(etcd_cluster): assert False")
-    pytester.runpytest_subprocess().stdout.fnmatch_lines(["*Last lines of etcd_cluster*", "etcd1 | *", "etcd3 | *"])
+def test_failure_shows_the_summary(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile("def test_it(etcd_cluster): assert not etcd_cluster.fault('kill etcd1')")
+    pytester.runpytest_subprocess().stdout.fnmatch_lines(["*Summary of etcd_cluster*", "*fault f1: etcd1 is killed*"])
+
+
+@pytest.mark.etcd_cluster(members=3, tls=True)
+@pytest.mark.parametrize("etcd_cluster", [{"members": 1}], indirect=True)
+def test_indirect_parameter_overrides_the_marker(etcd_cluster: Cluster) -> None:
+    assert len(etcd_cluster.members) == 1
+    assert etcd_cluster.tls
+
+
+def test_dropped_options_are_named(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile("""
+        import pytest
+        pytestmark = pytest.mark.etcd_cluster(members=3, tls=True)
+
+        @pytest.mark.etcd_cluster(members=1)
+        @pytest.mark.parametrize("etcd_cluster", [5], indirect=True)
+        def test_lenient(etcd_cluster):
+            assert etcd_cluster.tls is None
+
+        @pytest.mark.etcd_cluster(members=1, tls=False, fail_on_warnings=True)
+        @pytest.mark.parametrize("case", [pytest.param(0, marks=pytest.mark.etcd_cluster(members=5))])
+        def test_strict(etcd_cluster, case):
+            pass
+    """)
+    result = pytester.runpytest_subprocess("-W", "error")
+    result.assert_outcomes(passed=2, errors=1)
+    result.stdout.fnmatch_lines_random(["*drops tls:*dropped-option*", "*drops members:*", "*of type int*"])
+
+
+def time_out_in_a_wait(cluster: Cluster) -> None:
+    """Interrupts a call as pytest-timeout does."""
+    previous = signal.signal(signal.SIGALRM, lambda *_: pytest.fail("Timeout"))
+    with pytest.raises(pytest.fail.Exception):
+        signal.setitimer(signal.ITIMER_REAL, 0.2)
+        cluster.new_leader(within="1h")
+    signal.signal(signal.SIGALRM, previous)
+
+
+def test_timeout_delays_neither_the_next_call_nor_close() -> None:
+    with Cluster(members=1) as cluster:
+        time_out_in_a_wait(cluster)
+        cluster.reset()
+        assert cluster.leader().name == "etcd1"
+        time_out_in_a_wait(cluster)
+
+
+def test_handled_ctrl_c_leaves_the_cluster_running() -> None:
+    script = """
+import os, signal, clusterctl
+with clusterctl.Cluster(members=1) as cluster:
+    signal.signal(signal.SIGINT, lambda *_: None)
+    os.killpg(os.getpid(), signal.SIGINT)
+    cluster.reset()
+"""
+    subprocess.run([sys.executable, "-c", script], start_new_session=True, check=True)
+
+
+def test_timedelta_is_a_time_but_no_flag() -> None:
+    with Cluster(members=1, ready_within=timedelta(minutes=1)) as cluster, pytest.raises(ClusterError, match="50 ms"):
+        cluster.new_leader(within=timedelta(milliseconds=50))
+    flags: Any = {"election-timeout": timedelta(seconds=1)}
+    with pytest.raises(ClusterError, match="election-timeout: a timedelta"):
+        Cluster(flags=flags)
 
 
 def test_warning_fails_only_with_the_setting_and_hides_no_error(pytester: pytest.Pytester) -> None:
