@@ -20,6 +20,8 @@ import {
 export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when' | 'failure'> & {
   /** Absent for a step. */
   readonly kind?: CheckKind;
+  /** Absent for a check. */
+  readonly step?: StepResult;
 };
 
 /** The checks that report a process which has crashed, has not started, or has broken an assertion. */
@@ -45,8 +47,10 @@ export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'chec
   return (['failed', 'inconclusive'] as const).flatMap((outcome) => all.filter((cause) => cause.outcome === outcome));
 }
 
-function stepCause({ text, line, outcome, detail, when, startMs, endMs }: StepResult): Cause {
+function stepCause(step: StepResult): Cause {
+  const { text, line, outcome, detail, when, startMs, endMs } = step;
   return {
+    step,
     name: `${text} (line ${line})`,
     outcome,
     detail,

@@ -46,7 +46,7 @@ const diskLinesMax = 10;
 const evidenceLinesMax = 18;
 const othersMax = 5;
 const clausesMax = 8;
-const titleLengthMax = 50;
+const titleLengthMax = 80;
 const otherLengthMax = 140;
 /** These checks judge what members have reported, so the ends of the members' logs do not explain them. */
 const roleKinds: readonly (CheckKind | undefined)[] = ['one-leader', 'terms'];
@@ -65,13 +65,21 @@ export function failureStory(result: ScenarioResult, check?: string): FailureSto
   const room = Math.max(1, Math.min(diskLinesMax, evidenceLinesMax - operations.length - members.length));
 
   const others = failed.filter((other) => other !== cause).map(otherLine);
-  const name = abridged(cause.name.replace(/\s+/g, ' '), titleLengthMax);
   return {
-    title: `the ${cause.kind === undefined ? 'step' : 'check'} "${name}" has failed`,
+    title: `${subjectOf(cause)} has failed`,
     operations,
     observed: [...members, ...firstLines(diskLines(result, when), room)],
     others: firstLines(others, othersMax),
   };
+}
+
+/** Names what has failed. The line of a step stays outside the text that is abridged. */
+function subjectOf({ name, step }: Cause): string {
+  const quote = (text: string): string => `"${abridged(text.replace(/\s+/g, ' ').trim(), titleLengthMax)}"`;
+  if (step === undefined) return `the check ${quote(name)}`;
+  return step.unmetExpectation === undefined
+    ? `the step ${quote(step.text)} (line ${step.line})`
+    : `the expectation ${quote(step.unmetExpectation)} of the step in line ${step.line}`;
 }
 
 /** Returns the lines below the title of a scenario's story. */

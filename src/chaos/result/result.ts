@@ -146,6 +146,8 @@ export interface StepResult {
   readonly try?: number;
   /** What a member was seen to do in this step, such as `n3 voted for n1 in term 4`. */
   readonly observed?: string;
+  /** The name of the check in its `expect` that has not passed, although the step's own action has. */
+  readonly unmetExpectation?: string;
   /** What a `wait` waited for. */
   readonly until?: Milestone;
   /** With `until: failover`: how long it took until another member led. Null if the others did not take over. */

@@ -164,3 +164,18 @@ it('an element that three reads lack is shown with the first and the final one',
     witness: [{ callMs: 1 }, { callMs: 3 }, { callMs: 7 }],
   });
 });
+
+it.each([
+  [
+    { text: 'etcdctl get a --print-value-only | grep -qx 1' },
+    'the step "etcdctl get a --print-value-only | grep -qx 1" (line 5) has failed',
+  ],
+  [{ text: 'x'.repeat(200) }, `the step "${'x'.repeat(80)}…" (line 5) has failed`],
+  [
+    { text: 'fault kill majority', unmetExpectation: 'GET /health' },
+    'the expectation "GET /health" of the step in line 5 has failed',
+  ],
+])('the title of a failed step names what has failed, and its line (%#)', (fields, title) => {
+  const step = { name: '', line: 5, outcome: 'failed', detail: '', startMs: 0, endMs: 1, ...fields } as const;
+  expect(failureStory({ ...result, checks: [], steps: [step] })?.title).toBe(title);
+});

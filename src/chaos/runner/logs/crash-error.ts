@@ -1,7 +1,16 @@
-/** Finds the error message in the last output of a crashed program. Pure. */
+/** Finds the error message and the stack frames in the last output of a crashed program. Pure. */
 
 /** A stack trace that is followed by more lines than this did not end the program. */
 const trailerLinesMax = 10;
+
+const goFrame = /^\t.*\.(?:go|s):\d+/;
+const pythonFrame = /^ {2}File ".*", line \d+/;
+/** Of Node, Rust, Ruby, .NET and the JVM. */
+const indentedFrame = /^\s+(?:at|from) \S/;
+/** As `backtrace_symbols()` prints it, or a debugger. */
+const nativeFrame = /\[0x[\da-f]+\]$|^\s*#\d+ +0x[\da-f]+ /;
+/** Two frames of one trace have at most this many lines between them: a function, or source code with carets. */
+const frameGapMax = 2;
 
 /** Recognizes the stack traces of Node, Go, Rust, Python, Ruby, .NET and the JVM. */
 export function crashErrorOf(lines: readonly string[]): string | undefined {
@@ -9,13 +18,34 @@ export function crashErrorOf(lines: readonly string[]): string | undefined {
     lines.findLastIndex((line, at) => at >= lines.length - trailerLinesMax && pattern.test(line));
   const node = nearEnd(/^Node\.js v\d/);
   if (node >= 0) return nodeErrorOf(lines.slice(0, node));
-  if (nearEnd(/^\t.*\.(?:go|s):\d+/) >= 0) return lines.findLast((line) => /^(?:panic|fatal error): /.test(line));
+  if (nearEnd(goFrame) >= 0) return lines.findLast((line) => /^(?:panic|fatal error): /.test(line));
   const rust = nearEnd(/^thread .* panicked at .*:$/);
   if (rust >= 0) return lines.slice(rust, rust + 2).join(' ');
-  const python = nearEnd(/^ {2}File ".*", line \d+/);
+  const python = nearEnd(pythonFrame);
   if (python >= 0) return withLastLine(lines.slice(python).find(isUnindented), lines);
-  const frame = nearEnd(/^\s+(?:at|from) \S/);
+  const frame = nearEnd(indentedFrame);
   return frame < 0 ? undefined : withLastLine(lines.slice(0, frame).findLast(isUnindented), lines);
+}
+
+/** Returns the indexes of the frames in the trace that has ended the program, the innermost first. */
+export function crashFramesOf(lines: readonly string[]): readonly number[] {
+  const traces: number[][] = [];
+  for (const [at, line] of lines.entries()) {
+    if (![goFrame, pythonFrame, indentedFrame, nativeFrame].some((frame) => frame.test(line))) continue;
+    const trace = traces.at(-1);
+    const gapMax = nativeFrame.test(line) ? 0 : frameGapMax;
+    if (trace !== undefined && at - (trace.at(-1) ?? 0) <= gapMax + 1) trace.push(at);
+    else traces.push([at]);
+  }
+  const last = traces.at(-1) ?? [];
+  const end = last.at(-1) ?? 0;
+  const error = crashErrorOf(lines);
+  if (error === undefined) return end >= lines.length - trailerLinesMax ? last : [];
+  if (pythonFrame.test(lines[end] ?? '')) return last.toReversed();
+
+  // Earlier traces are of handled errors, and later ones of other threads.
+  const errorAt = lines.findLastIndex((line) => line.trim() !== '' && error.startsWith(line));
+  return traces.map((trace) => trace.filter((at) => at > errorAt)).find(({ length }) => length > 0) ?? [];
 }
 
 /** Returns the file watcher that reports in this output that its program has crashed, or null. */

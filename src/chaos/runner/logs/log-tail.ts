@@ -3,7 +3,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { abridged } from '../../../base/shortened.ts';
-import { crashErrorOf } from './crash-error.ts';
+import { crashErrorOf, crashFramesOf } from './crash-error.ts';
 
 /** The most that is read from the end of a log, regardless of its size. */
 const tailBytesMax = 256 * 1024;
@@ -28,9 +28,18 @@ export function lastLinesOf(path: string, count: number, from = 0, to = Number.P
   }
 }
 
-/** Returns the error of a crash, or else the last lines, as one line. */
+/** Returns the error of a crash, or else the beginning of its trace, or else the last lines, as one line. */
 export function gistOf(lines: readonly string[]): string {
-  return crashErrorOf(lines) ?? lines.slice(-gistLines).join('\n').trim().replaceAll('\n', ' / ');
+  const error = crashErrorOf(lines);
+  if (error !== undefined) return error;
+
+  // The line before a native trace may be a failed assertion, and the last line names the signal.
+  const [first] = crashFramesOf(lines);
+  const chosen =
+    first === undefined
+      ? lines.slice(-gistLines)
+      : lines.filter((_, at) => (at >= first - 1 && at < first + gistLines) || at === lines.length - 1);
+  return chosen.join('\n').trim().replaceAll('\n', ' / ');
 }
 
 /** Splits output into lines, without newlines and colours. */

@@ -18,3 +18,8 @@ it('does not treat a handled error as the only cause', () => {
   expect(gistOf(['Error: busy', '    at f (a.js:1)', 'giving up'])).toBe('Error: busy / giving up');
   expect(gistOf(['Error: busy', '    at f (a.js:1)', ...'abcdefghijkl'])).toBe('j / k / l');
 });
+
+it('quotes the beginning of a native trace, which has no error message', () => {
+  const frames = [...'abcdef'].map((name) => `${name}[0x1]`);
+  expect(gistOf(['ready', ...frames, 'Aborted'])).toBe('ready / a[0x1] / b[0x1] / c[0x1] / Aborted');
+});

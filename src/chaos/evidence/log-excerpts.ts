@@ -1,0 +1,101 @@
+/** Chooses the few lines of each log that may explain a failure. Pure. */
+
+import { counted } from '../../base/english.ts';
+import { groupBy } from '../../base/group-by.ts';
+import { abridged } from '../../base/shortened.ts';
+import { maskPasswords } from '../../base/shown-url.ts';
+import type { ProcessOutput } from '../result/result.ts';
+import { crashErrorOf, crashFramesOf } from '../runner/logs/crash-error.ts';
+
+export interface FailedLog extends ProcessOutput {
+  /** If `lines` continue after the verdict: the last lines before it. Empty if those are unknown. */
+  readonly untilVerdict?: readonly string[];
+}
+
+const processesMax = 3;
+const linesMax = 4;
+const framesMax = 5;
+const lineLengthMax = 300;
+const errorWord =
+  /error|exception|fatal|panic|fail|refused|reset|closed|lost|time.?out|timed out|unavailable|terminat/i;
+/** The frames and the boilerplate of stack traces. */
+const traceLine =
+  /^(?:\s*[^\p{L}]*$|\s+(?:at|from|File|raise|throw) |\s+[\w$[\]()]+: .*[,{[]$|\t|Traceback |Node\.js v|node:|goroutine |During handling |The above exception |\(Background on )/u;
+
+/**
+ * Returns an excerpt of each log that differs from the baseline in more than numbers and ids. It has the error and the
+ * innermost frames of a crash, then new lines that no earlier log has, and then the last line before the verdict.
+ */
+export function logExcerpts(
+  baseline: readonly ProcessOutput[],
+  logs: readonly FailedLog[],
+  crashed?: string,
+): readonly ProcessOutput[] {
+  const usual = new Set(baseline.flatMap(({ lines }) => lines.map(shapeOf)));
+  const known = new Set(usual);
+  const excerpts = logs.map(({ name, lines, untilVerdict }) => {
+    const { crash, messages } = name === crashed ? splitCrash(lines) : { crash: [], messages: lines.filter(isMessage) };
+    const byShape = groupBy(messages, shapeOf);
+    const fresh = [...byShape].flatMap(([shape, similar]) => (known.has(shape) ? [] : similar.slice(0, 1)));
+    for (const line of lines) known.add(shapeOf(line));
+    const chosen = mostTelling(fresh);
+    const own = [...crash.map(shown), ...chosen.map((line) => folded(line, byShape.get(shapeOf(line)) ?? []))];
+
+    const isUnusual = name === crashed || [...byShape.keys()].some((shape) => !usual.has(shape));
+    const last = crash.length === 0 && isUnusual ? (untilVerdict ?? lines).findLast(isMessage) : undefined;
+    const ending = last === undefined || last === chosen.at(-1) ? [] : [`${shown(last)} (last line)`];
+    return { name, lines: [...own, ...ending], hasNews: name === crashed || own.length > 0 };
+  });
+  return excerpts
+    .filter(({ lines }) => lines.length > 0)
+    .toSorted((a, b) => Number(b.hasNews) - Number(a.hasNews))
+    .slice(0, processesMax)
+    .map(({ name, lines }) => ({ name, lines }));
+}
+
+/** `crash` has the error and the innermost frames, and `messages` the other lines that are not part of a trace. */
+function splitCrash(lines: readonly string[]): Record<'crash' | 'messages', readonly string[]> {
+  const error = crashErrorOf(lines);
+  const frames = crashFramesOf(lines);
+  const crash = [error ?? [], ...frames.slice(0, framesMax).map((at) => lines[at] ?? [])].flat();
+  // Go prints each function unindented, above its file.
+  const isOfTrace = (line: string, at: number): boolean =>
+    frames.includes(at) || isIndented(line) || (line.endsWith(')') && lines[at + 1]?.startsWith('\t') === true);
+  const others =
+    crash.length === 0 ? lines : lines.filter((line, at) => !isOfTrace(line, at) && !error?.includes(line));
+  return { crash, messages: others.filter(isMessage) };
+}
+
+/** The first lines tell how it began, and the last ones why it stayed so. After the first line, errors are preferred. */
+function mostTelling(lines: readonly string[]): readonly string[] {
+  const messages = lines.every(isIndented) ? lines : lines.filter((line) => !isIndented(line));
+  const prefersErrors = messages.length > linesMax && messages.some((line) => errorWord.test(line));
+  const chosen = prefersErrors ? messages.filter((line, at) => at === 0 || errorWord.test(line)) : messages;
+  return chosen.filter((_, at) => at < linesMax / 2 || at >= chosen.length - linesMax / 2);
+}
+
+/** `similar` has all lines of the same shape, including `line`. */
+function folded(line: string, similar: readonly string[]): string {
+  if (similar.length < 2) return shown(line);
+  const areEqual = similar.every((other) => other === line);
+  return `${shown(line)} (${areEqual ? `${similar.length} times` : `and ${counted(similar.length - 1, 'similar line')}`})`;
+}
+
+function isMessage(line: string): boolean {
+  return !traceLine.test(line);
+}
+
+function isIndented(line: string): boolean {
+  return /^\s/.test(line);
+}
+
+function shapeOf(line: string): string {
+  return line
+    .replace(/clusterctl-[\w-]+/g, '')
+    .replace(/[\w-]+/g, (word) => (/\d|^\w{32,}$/.test(word) ? '0' : word))
+    .replace(/\s+/g, ' ');
+}
+
+function shown(text: string): string {
+  return abridged(maskPasswords(text.trim()), lineLengthMax);
+}
