@@ -14,6 +14,10 @@ export interface TracersOptions {
 
 export const tracingIsOff = 'start the run with --disks, or with `disks: true` in the library';
 
+/** disk-filter.c has the refused calls. */
+const wrapperHint =
+  'the disk tracer refuses asynchronous I/O (io_setup and io_uring_setup fail with ENOSYS), debuggers and sudo: if the program needs these, remove its `data` from clusterctl.yaml, so that it runs without the tracer and without disk faults';
+
 export class DiskTracers {
   readonly stateDir: string;
   readonly #options: TracersOptions;
@@ -38,7 +42,7 @@ export class DiskTracers {
     if (current === undefined) this.#tracers.set(name, [...known, tracer]);
     tracer.notData = spec.notData ?? [];
     const started = await tracer.status();
-    return started.ok ? ok({ ...spec, wrapper: tracer.wrapper }) : err(`data: ${started.error}`);
+    return started.ok ? ok({ ...spec, wrapper: tracer.wrapper, wrapperHint }) : err(`data: ${started.error}`);
   }
 
   /** `spec` is undefined if a reload has removed the process. Its faults can still be healed. */

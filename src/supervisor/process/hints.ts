@@ -6,6 +6,7 @@ import type { LogChannel } from '../output/log-mux.ts';
 import { checkedAddresses } from '../ready/checked-addresses.ts';
 import type { ProcessGroup } from './group.ts';
 import { runsBufferedPython } from './interpreter.ts';
+import type { Exit } from './machine.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /** How long after the start an instance is first examined. The delay doubles while the instance is not ready. */
@@ -33,6 +34,7 @@ export class Hints {
   readonly #logged = new Set<string>();
   #watching = new AbortController();
   #latest: string | null = null;
+  #ofFirstStart: string | null = null;
 
   constructor(log: LogChannel) {
     this.#log = log;
@@ -41,6 +43,11 @@ export class Hints {
   /** The last hint about the newest instance, or null. */
   get latest(): string | null {
     return this.#latest;
+  }
+
+  /** The hint about a failed first start, or null. A restart keeps it. */
+  get ofFirstStart(): string | null {
+    return this.#ofFirstStart;
   }
 
   /** Call this when an instance has started. */
@@ -57,6 +64,15 @@ export class Hints {
   /** Call this when all output of the instance has been read. */
   end(): void {
     this.#watching.abort();
+  }
+
+  /** Call this when the first instance has exited by itself before it was ready. */
+  noteEarlyExit({ wrapperHint, endpoint }: ProcessSpec, { code, signal }: Exit): void {
+    // SIGKILL comes from outside, as from a power failure that is aimed at the start.
+    if (wrapperHint === undefined || endpoint !== null || code === 0 || signal === 'SIGKILL') return;
+    if (this.#latest !== null) return; // the output has shown the cause
+    this.#ofFirstStart = wrapperHint;
+    this.#give(wrapperHint);
   }
 
   async #watchOutput(spec: ProcessSpec, signal: AbortSignal): Promise<void> {

@@ -133,7 +133,7 @@ export class SupervisedProcess {
 
   /** How to fix a likely mistake in its setup, or null. */
   get hint(): string | null {
-    return this.#hints.latest;
+    return this.#hints.latest ?? (this.wasReady ? null : this.#hints.ofFirstStart);
   }
 
   get grace(): Pick<GracePeriod, 'trouble' | 'remainingMs'> {
@@ -467,6 +467,7 @@ export class SupervisedProcess {
     void Promise.all([this.#log.drain(), this.#instance.daemon?.closed, this.containers.end()]).then(() => {
       this.#draining--;
       this.#hints.end();
+      if (this.#starts === 1 && !wanted && !this.wasReady) this.#hints.noteEarlyExit(this.#spec, exit);
       this.#exit = exit;
       if (wanted && isFailureNote(describeExit(exit))) this.#log.noteInHistory?.(requestedExitNote);
       if (!isLeftBehind) this.#log.note(describeExit(exit), { type: 'exited', ...exit });

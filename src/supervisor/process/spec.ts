@@ -22,6 +22,8 @@ export interface ProcessSpec extends CopiedSettings {
   readonly launcher?: readonly string[];
   /** A program with its first arguments that executes the command in its own place, below the launcher. */
   readonly wrapper?: readonly string[];
+  /** The hint after a failed first start: how the wrapper may have caused the failure, and how to run without it. */
+  readonly wrapperHint?: string;
   /** The folder that disk faults hit. */
   readonly data?: DataFolder;
   /** Runs the command as an object of this process. Absent if it gets a process of its own. */
