@@ -1,33 +1,30 @@
-/** Shares the time of a search among its phases, and collects what all their runs show. Pure: the `Lab` runs the stacks. */
+/** Joins the phases of a search to its dispatcher, and collects what all their runs show. Pure: the `Lab` runs the stacks. */
 
 import { lenientPolicy, type Qualifier, qualifiersOf } from '../../base/qualifier.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { type Consistency, consistencies } from '../history/workloads/history.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { BatchDriver } from './batch-driver.ts';
-import { type Driver, type DriverOptions, type Tier, tiers } from './driver.ts';
-import type { FindingListener } from './findings.ts';
-import { Interleaving } from './interleaving.ts';
-import type { Drive, Purpose, Ran, Script } from './lab.ts';
+import { Dispatcher, type RunnableJob } from './dispatcher.ts';
+import type { Driver, DriverOptions } from './driver.ts';
+import { FindingList, type FindingListener } from './finding-list.ts';
+import type { Drive, Lab, Purpose, Ran, Script } from './lab.ts';
 import { LiveDriver } from './live-driver.ts';
-import type { Entry, Failure, Phase } from './phase.ts';
+import type { Phase } from './phase.ts';
 import { withLaterRun } from './reach.ts';
-import type { Finding } from './result.ts';
 import { checkSideBySide, type JobLimit, type SideBySide } from './side-by-side.ts';
 import { addRun, noTotals } from './totals.ts';
 import { type Verdict, verdictOf } from './verdict.ts';
 
-export interface EngineOptions extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'saved'> {
+export interface EngineOptions
+  extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'saved' | 'testsOnlyRaft'> {
   /** The lab's limit. Unless it is absent or 1, the engine checks that two stacks work side by side. */
   readonly jobLimit?: JobLimit;
-  /** The search ends when so many findings have been confirmed. */
+  /** No trial starts once there are so many findings. */
   readonly findingsMax?: number | undefined;
-  /** In the order of their turns. */
+  /** Their order decides among jobs of equal priority and time. */
   readonly phases: readonly Phase[];
-  /**
-   * Present for a Raft that no application calls. Its phases take no turns, but are interleaved, so all must be batch
-   * phases. The function runs the surveys between the first trials, and resolves to the phases that they have planned.
-   */
+  /** Runs the surveys between the first trials, and resolves to the batch phases that they have planned. */
   readonly survey?: (() => Promise<readonly Phase[]>) | undefined;
   /** What the run without faults has shown. */
   readonly topology: ReportedTopology;
@@ -44,57 +41,55 @@ export interface EngineListener extends FindingListener {
   weakened?(consistency: Consistency): void;
 }
 
+/** A guess at how long the surveys take, with the essential trials that they plan. */
+const surveyedMs = 45_000;
+
 export class SearchEngine {
   topology: ReportedTopology;
   readonly #options: EngineOptions;
   readonly #driverOptions: DriverOptions;
-  #drivers: readonly (BatchDriver | LiveDriver)[];
-  /** Whether `#drivers` is complete. */
-  #isSurveyed: boolean;
-  readonly #found = new Map<Finding, Failure>();
+  #drivers: readonly Driver[];
+  /** `#drivers` is complete once this is `done`. */
+  #survey: 'waiting' | 'running' | 'done';
+  readonly #list: FindingList;
+  readonly #dispatcher: Dispatcher;
   readonly #errors: string[] = [];
   #totals = noTotals;
   #active: Driver | undefined;
   #isPlanned = false;
   #consistency: Consistency = 'linearizable';
-  /** Undefined until a driver first asks for room. */
+  /** Undefined until the first job that could run beside another. */
   #sideBySide: SideBySide | undefined;
 
   constructor(options: EngineOptions) {
-    const { phases, topology, listener } = options;
+    const { phases, topology, listener, deadline } = options;
     this.#options = options;
     this.topology = topology;
-    this.#isSurveyed = options.survey === undefined;
+    this.#survey = options.survey === undefined ? 'done' : 'waiting';
+    if (options.testsOnlyRaft) deadline.dropOvertime();
+    const lab: Lab = {
+      room: () => options.lab.room(),
+      run: (script, purpose, drive) => this.#run(script, purpose, drive),
+    };
+    this.#list = new FindingList(listener, deadline, options.findingsMax);
+    this.#dispatcher = new Dispatcher(lab, deadline);
     this.#driverOptions = {
       ...options,
-      lab: {
-        hasRoom: (mostlyWaits) => this.#hasRoom(mostlyWaits),
-        run: (script, purpose, drive) => this.#run(script, purpose, drive),
-      },
+      lab,
+      list: this.#list,
+      dispatcher: this.#dispatcher,
       onPlan: (lines) => this.#onPlan(lines),
-      listener: {
-        sighted: (failure, phase) => listener.sighted(failure, phase),
-        recall: (failure, phase) => listener.recall?.(failure, phase),
-        hasEnough: () => this.#hasEnough,
-        found: (failure, phase) => {
-          const finding = listener.found(failure, phase);
-          this.#found.set(finding, failure);
-          if (this.#hasEnough) options.deadline.expire();
-          return finding;
-        },
-      },
     };
     this.#drivers = phases.map((phase) => this.#driverOf(phase));
   }
 
-  #driverOf(phase: Phase): BatchDriver | LiveDriver {
+  #driverOf(phase: Phase): Driver {
     const options = this.#driverOptions;
     return phase.type === 'batch' ? new BatchDriver(phase, options) : new LiveDriver(phase, options);
   }
 
-  get #hasEnough(): boolean {
-    const failing = [...this.#found.keys()].filter(({ isNote, repeated }) => !isNote && repeated);
-    return failing.length >= (this.#options.findingsMax ?? Number.POSITIVE_INFINITY);
+  get #batchDrivers(): readonly BatchDriver[] {
+    return this.#drivers.filter((driver) => driver instanceof BatchDriver);
   }
 
   status(): string {
@@ -113,15 +108,17 @@ export class SearchEngine {
   async search(failed?: Ran): Promise<void> {
     try {
       const [symptom] = failed?.symptoms ?? [];
-      const driver = this.#drivers.findLast((one) => one instanceof BatchDriver);
       const isHopeless = failed?.symptoms.some(({ stillHolds }) => stillHolds === undefined) === true;
       if (failed !== undefined) this.#weaken(failed);
       if (isHopeless) this.#errors.push('no fault was tried, because the run without faults has failed');
       else await this.#planBatches();
-      if (failed !== undefined && symptom !== undefined) driver?.followUpStart(failed, symptom);
-      if (!isHopeless) await (this.#options.survey === undefined ? this.#takeTurns() : this.#interleave());
-      for (const driver of this.#drivers) if (driver instanceof LiveDriver) driver.reportUnconfirmed();
-      await driver?.finish();
+      if (failed !== undefined && symptom !== undefined) this.#batchDrivers.at(-1)?.followUpStart(failed, symptom);
+      const triesFaults = () => !isHopeless && !this.#drivers.some(({ isStackBroken }) => isStackBroken);
+      await this.#dispatcher.run({
+        jobs: () => (triesFaults() ? this.#jobs() : []),
+        improvise: () => triesFaults() && this.#drivers.some((driver) => driver.improvise?.()),
+      });
+      for (const driver of this.#drivers) driver.reportUnconfirmed?.();
     } catch (error) {
       this.#errors.push(messageOf(error));
     }
@@ -130,16 +127,16 @@ export class SearchEngine {
   /** `qualifiers` are those that the engine cannot know: of the user's file, the stack and its topology. */
   verdict(qualifiers: readonly Qualifier[] = [], policy = lenientPolicy): Verdict {
     const { deadline, selection, violations } = this.#options;
-    const findings = [...this.#found.keys()];
+    const findings = this.#list.records.map(({ finding }) => finding);
     const sideBySide = this.#sideBySide;
     const stops = [
       ...this.#errors,
       ...(deadline.isInterrupted ? ['interrupted'] : []),
-      ...(this.#hasEnough ? ['ended by --max-findings'] : []),
+      ...(this.#list.hasEnough ? ['ended by --max-findings'] : []),
     ];
     return verdictOf({
       drivers: this.#drivers,
-      found: this.#found,
+      found: this.#list.records,
       totals: this.#totals,
       deadline,
       shard: selection.shard,
@@ -159,100 +156,64 @@ export class SearchEngine {
     });
   }
 
-  /** Only the active driver, or the interleaving, calls this, and awaits each call. */
-  async #hasRoom(mostlyWaits?: boolean): Promise<boolean> {
-    const { lab, jobLimit, violations } = this.#options;
-    if (this.#sideBySide === undefined && jobLimit !== undefined && jobLimit.jobs !== 1) {
-      // These runs bypass `#run`: a stale read that two copies cause each other must not weaken the consistency.
-      this.#sideBySide = await checkSideBySide(lab, jobLimit, violations);
-      this.#followUp(this.#sideBySide);
-    }
-    return lab.hasRoom(mostlyWaits);
+  #jobs(): readonly RunnableJob[] {
+    // It also runs after the deadline, because its phases then say what a pass lacks.
+    const survey: RunnableJob = { priority: 'survey', expectedMs: surveyedMs, run: () => this.#addSurveyedPhases() };
+    const ofDrivers = this.#drivers.flatMap((driver) => this.#jobOf(driver) ?? []);
+    return [...ofDrivers, ...(this.#survey === 'waiting' ? [survey] : [])].map((job) => this.#afterSideBySide(job));
   }
 
-  #followUp(sideBySide: SideBySide): void {
-    const { listener } = this.#options;
+  #jobOf(driver: Driver): RunnableJob | null {
+    const job = driver.nextJob();
+    if (job === null) return null;
+    return {
+      ...job,
+      run: (share) => {
+        this.#active = driver;
+        return job.run(share);
+      },
+    };
+  }
+
+  /** The first job that could run beside another gives its place to the check that two stacks work side by side. */
+  #afterSideBySide(job: RunnableJob): RunnableJob {
+    const { jobLimit, deadline } = this.#options;
+    const isKnown = this.#sideBySide !== undefined || jobLimit === undefined || jobLimit.jobs === 1;
+    if (isKnown || job.isExclusive || deadline.leftForStepsMs() === 0) return job;
+    return { ...job, isExclusive: true, run: () => this.#checkSideBySide(jobLimit) };
+  }
+
+  async #checkSideBySide(jobLimit: JobLimit): Promise<void> {
+    const { lab, violations, listener } = this.#options;
+    // These runs bypass `#run`: a stale read that two copies cause each other must not weaken the consistency.
+    const sideBySide = await checkSideBySide(lab, jobLimit, violations);
+    this.#sideBySide = sideBySide;
     if (sideBySide.type === 'disturbed') listener.note(sideBySide.text);
     if (sideBySide.type === 'unexplained') listener.note(`! ${sideBySide.text}`);
-    if (sideBySide.type === 'fails-alone' && this.#active instanceof BatchDriver) {
+    if (sideBySide.type === 'fails-alone') {
       this.#weaken(sideBySide.ran);
-      this.#active.followUpStart(sideBySide.ran, sideBySide.symptom);
+      this.#batchDrivers.at(-1)?.followUpStart(sideBySide.ran, sideBySide.symptom);
     }
-  }
-
-  async #interleave(): Promise<void> {
-    const drivers = () => this.#drivers.filter((driver) => driver instanceof BatchDriver);
-    const activate = (driver: BatchDriver) => {
-      this.#active = driver;
-      this.#options.deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
-    };
-    for (const driver of drivers().slice(-1)) activate(driver);
-
-    await new Interleaving({
-      deadline: this.#options.deadline,
-      drivers,
-      hasRoom: (mostlyWaits) => this.#hasRoom(mostlyWaits),
-      survey: () => this.#addSurveyedPhases(),
-      onStart: activate,
-    }).run();
   }
 
   async #addSurveyedPhases(): Promise<void> {
+    this.#survey = 'running';
     const phases = (await this.#options.survey?.()) ?? [];
     const added = phases.map((phase) => this.#driverOf(phase));
     for (const driver of added) await driver.plan(this.topology);
     this.#drivers = [...added, ...this.#drivers];
-    this.#isSurveyed = true;
+    this.#survey = 'done';
     this.#onPlan([]);
   }
 
-  async #takeTurns(): Promise<void> {
-    for (const tier of tiers) {
-      if (tier === 'planned') await this.#importantRound();
-      await this.#round(tier, true);
-      // A later phase may have left some of its share.
-      await this.#round(tier, false);
-    }
-  }
-
-  async #round(tier: Tier, isShared: boolean): Promise<void> {
-    const { deadline } = this.#options;
-    for (const [at, driver] of this.#drivers.entries()) {
-      if (deadline.leftMs() === 0 || this.#drivers.some(({ isStackBroken }) => isStackBroken)) return;
-      if (!driver.hasWork(tier)) continue;
-      const rivals = isShared ? this.#drivers.slice(at + 1).filter((other) => other.hasWork(tier)).length : 0;
-      const reservedMs = (deadline.leftMs() * rivals) / (rivals + 1);
-      // The end of a turn costs a stack, so a phase goes on if no other phase waits.
-      const isAlone = this.#drivers.every((other) => other === driver || !other.hasWork('planned'));
-      this.#active = driver;
-      if (driver instanceof BatchDriver)
-        deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
-      await driver.work({ tier: isAlone ? 'improvised' : tier, isOver: () => deadline.leftMs() <= reservedMs });
-    }
-  }
-
-  /** Runs the important trials that are next in their phase before the planned trials of other phases. */
-  async #importantRound(): Promise<void> {
-    for (const driver of this.#drivers) {
-      if (!(driver instanceof BatchDriver)) continue;
-      const isNext = (entry: Entry) => entry === driver.ledger.waiting[0] || driver.phase.comesEarly?.(entry);
-      const isOver = () => !driver.important.some(isNext);
-      if (isOver() || !this.#drivers.some((other) => other !== driver && other.hasWork('planned'))) continue;
-      if (this.#drivers.some(({ isStackBroken }) => isStackBroken)) return;
-      this.#active = driver;
-      this.#options.deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
-      await driver.work({ tier: 'planned', isOver });
-    }
-  }
-
   async #planBatches(): Promise<void> {
-    for (const driver of this.#drivers) if (driver instanceof BatchDriver) await driver.plan(this.topology);
+    for (const driver of this.#batchDrivers) await driver.plan(this.topology);
   }
 
   #onPlan(lines: readonly string[]): void {
     const { listener } = this.#options;
     for (const line of lines) listener.note(line);
-    if (this.#isPlanned || !this.#isSurveyed || !this.#drivers.every(({ isPlanned }) => isPlanned)) return;
+    if (this.#isPlanned || this.#survey !== 'done' || !this.#drivers.every(({ isPlanned }) => isPlanned)) return;
     this.#isPlanned = true;
     listener.planned();
   }
