@@ -68,6 +68,11 @@ const table = {
     meaning: 'the library ignores an option',
     remedy: 'correct or remove the option',
   },
+  'dropped-option': {
+    level: 'warning',
+    meaning: "pytest's fixture ignores an option of a marker that is not the closest, or a parameter that is no dict",
+    remedy: 'set all options in the closest marker, or in an indirect parameter',
+  },
   'ignored-exit-code': {
     level: 'warning',
     meaning: 'a script can pass although one of its commands has failed',
@@ -212,7 +217,7 @@ const table = {
     level: 'hint',
     isInWarnings: true,
     meaning: 'the run is still waiting for a port',
-    remedy: 'use `$CLUSTERCTL_PORT_NAME`, or set `port` for the process',
+    remedy: 'use `$CLUSTERCTL_PORT_NAME`, or set `port` for the process; after a heal, read the log of the member',
   },
   'start-repeated': {
     level: 'hint',
