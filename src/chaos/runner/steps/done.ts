@@ -9,7 +9,15 @@ import { judge } from '../judge.ts';
 
 export type Verdict = Pick<
   StepResult,
-  'outcome' | 'detail' | 'when' | 'failover' | 'observed' | 'isPartial' | 'unsentWrites' | 'isUndeposed'
+  | 'outcome'
+  | 'detail'
+  | 'when'
+  | 'failover'
+  | 'observed'
+  | 'isPartial'
+  | 'unsentWrites'
+  | 'isUndeposed'
+  | 'unmetExpectation'
 >;
 
 /** The result of a step. */
@@ -55,6 +63,7 @@ export function withAnswers(done: Verdict, reports: readonly CheckReport[]): Ver
     outcome,
     detail: [done.detail, ...output].filter((text) => text !== '').join('; '),
     when,
+    ...(bad && { unmetExpectation: bad.name }),
     ...(done.failover && { failover: done.failover }),
     ...(done.observed !== undefined && { observed: done.observed }),
     ...(done.isUndeposed && { isUndeposed: true }),
