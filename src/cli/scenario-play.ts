@@ -12,7 +12,7 @@ import { takeFolder } from '../chaos/evidence/folder.ts';
 import { withoutPasswords } from '../chaos/evidence/scenario-copy.ts';
 import { writeEvidence } from '../chaos/evidence/write.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
-import type { ScenarioResult } from '../chaos/result/result.ts';
+import { type ScenarioResult, severest } from '../chaos/result/result.ts';
 import { inconclusive, judge, qualified } from '../chaos/runner/judge.ts';
 import type { ClusterFlags } from '../chaos/runner/options/run-options.ts';
 import { quietPlan, redactorOf } from '../chaos/runner/options/secrets.ts';
@@ -109,8 +109,13 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     const run = await running;
     if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
     const policy = mergedPolicy(file.scenario.policy, options.policy);
-    const result = run.ok ? qualified(run.value, redactor.redact(qualifiers), policy) : noVerdict();
-    if (run.ok || keptIn !== null) await writeEvidence(result, folder).catch(evidenceIsMissing);
+    const seen = interrupted.aborted ? known : undefined;
+    const result = run.ok
+      ? qualified(run.value, redactor.redact(qualifiers), policy)
+      : redactor.redact(withSeen(noVerdict(), seen));
+    isKept ||= result.outcome === 'failed';
+    if (run.ok || isKept) await writeEvidence(result, folder).catch(evidenceIsMissing);
+    if (!run.ok && result.outcome === 'failed') screen.close(result, folder);
     // What an interrupted run warns of, such as a missing member, is not healed.
     if (!run.ok) return { type: hasWarnedOfEnd ? 'failed' : run.error, result };
     isKept ||= result.outcome !== 'passed';
@@ -134,6 +139,13 @@ function isSystemError(error: unknown): boolean {
 /** The verdict is worth more than its evidence, so it is only a warning if that cannot be written. */
 function evidenceIsMissing(error: unknown): void {
   complain(warning(`cannot write all of the evidence: ${messageOf(error)}`));
+}
+
+/** Adds what an interrupted run has seen to the result that says why it has no verdict. */
+function withSeen(ended: ScenarioResult, seen: ScenarioResult | undefined): ScenarioResult {
+  if (seen === undefined) return ended;
+  const checks = [...seen.checks.filter(({ kind }) => kind !== 'run'), ...ended.checks];
+  return { ...seen, outcome: severest([seen.outcome, ended.outcome]), checks };
 }
 
 /** Returns the result of a scenario that could not run, or not to its end, for these reasons. */

@@ -88,6 +88,8 @@ export interface Finding {
 export interface CheckLimits {
   /** The longest time without an acknowledged write. Null allows any. */
   readonly writeGapMs: number | null;
+  /** The clients were stopped before the store had settled, so no read of a workload counts as a final read. */
+  readonly isUnfinished?: boolean;
   /** Returns how much of a gap does not count. The times are those of the history. */
   readonly excusedMs?: ((fromMs: number, toMs: number) => number) | undefined;
   /** Gets each gap of a history that has met `writeGapMs`, if it has a noticeable length. */

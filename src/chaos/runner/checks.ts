@@ -107,7 +107,9 @@ function probesCheck({ request: { scenario, progress, lingerMs }, probes }: Perf
 
 function historyCheck({ load }: Performance, impact: FaultImpact): Check {
   return {
-    judge({ reports }: Verdicts) {
+    afterViolation: 'safety',
+    judge({ reports, earlyEnd }: Verdicts) {
+      if (earlyEnd !== undefined) return load.checkUnfinished(impact);
       // The load need not wait again for as long as the recovery has, unless a stall has spoiled that wait.
       const { when } =
         reports.find(

@@ -28,7 +28,7 @@ import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
-import type { Check, Shutdown } from './check.ts';
+import { type Check, type EarlyEnd, isReported, type Shutdown } from './check.ts';
 import { checksOf } from './checks.ts';
 import { Failovers } from './clusters/failovers.ts';
 import { ForgetfulMembers } from './clusters/forgetful-members.ts';
@@ -109,7 +109,10 @@ export async function perform(
   const performance = new ScenarioRun(run, stateDir, logs, { ...request, progress }, clock, startMs, attempts);
   try {
     await performance.perform();
-    if (interrupted.aborted) return null;
+    if (interrupted.aborted) {
+      request.onResult?.(redactor.redact(performance.interruptedResult()));
+      return null;
+    }
     return performance.isAbandoned ? 'retry' : redactor.redact(performance.result());
   } finally {
     await performance.close();
@@ -144,6 +147,11 @@ class ScenarioRun {
   #etcdWaits: EtcdWaits | null = null;
   /** Who called whom in a fair scenario, while the connections were still open. */
   #topology: ReportedTopology | null = null;
+  #interruption: EarlyEnd | undefined;
+  /** Aborted when a member has crashed that the remaining steps need. */
+  readonly #memberLost = new AbortController();
+  /** The details of the crashes that were shown when they happened. */
+  readonly #shownCrashes = new Set<string>();
 
   constructor(
     run: Run,
@@ -169,7 +177,8 @@ class ScenarioRun {
       stateDir,
       cwd: folderOf(request.scenario, request.file),
       logs: join(request.folder, 'logs'),
-      interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
+      interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal, this.#memberLost.signal]),
+      lost: () => this.#crashes.lost,
       scenario: request.scenario,
       failsFast: request.failsFast ?? false,
       calls: run.calls,
@@ -224,10 +233,15 @@ class ScenarioRun {
 
   async perform(): Promise<void> {
     const { interrupted } = this.#request;
-    // A fault or its heal can keep a step waiting for minutes.
-    const heal = () => void this.#run.faults.close();
-    interrupted.addEventListener('abort', heal);
-    await this.#startAndRun().finally(() => interrupted.removeEventListener('abort', heal));
+    const interrupt = () => {
+      this.#interruption = { cause: 'interruption', atMs: this.#context.clock.monotonicMs() };
+      this.#crashes.interrupt();
+      void this.#load.cutShort();
+      // A fault or its heal can keep a step waiting for minutes.
+      void this.#run.faults.close();
+    };
+    interrupted.addEventListener('abort', interrupt);
+    await this.#startAndRun().finally(() => interrupted.removeEventListener('abort', interrupt));
     if (this.isAbandoned) return;
     if (this.#request.scenario.isFair) {
       const isBaseline = this.#request.scenario.steps.every(
@@ -243,7 +257,21 @@ class ScenarioRun {
         ...(containerData.length > 0 && { containerData }),
       };
     }
-    if (!interrupted.aborted) await this.#judgeOutput();
+    await (interrupted.aborted ? this.#judgeOutputSoFar() : this.#judgeOutput());
+  }
+
+  /** Shows a crash at once, and ends what would wait for a crashed member. */
+  #onCrash(report: CheckReport): void {
+    const result = this.#judged(report);
+    this.#shownCrashes.add(result.detail);
+    this.#request.progress.check(result);
+    if (this.#context.lostMembers.length === 0) return;
+
+    if (this.#context.failsFast || this.#steps.isInSequence) this.#memberLost.abort();
+    if (!this.#context.interrupted.aborted) return;
+    // A change of members would be retried for minutes without a quorum.
+    this.#crashes.stop();
+    void this.#run.faults.close();
   }
 
   async #beforeFault(): Promise<string | null> {
@@ -269,6 +297,14 @@ class ScenarioRun {
 
     for (const check of this.#checkList)
       for (const report of (await check.judgeOutput?.(shutdown)) ?? []) this.#check(report);
+  }
+
+  /** After an interruption: stops no process, and keeps only failures with a time. A line from the shutdown has none. */
+  async #judgeOutputSoFar(): Promise<void> {
+    const startMs = this.#interruption?.atMs ?? this.#context.clock.monotonicMs();
+    for (const check of this.#checkList)
+      for (const report of (await check.judgeOutput?.({ startMs, stop: async () => {} })) ?? [])
+        if (report.outcome === 'failed' && report.when !== undefined) this.#check(report);
   }
 
   async #stop(isChosen: (name: string) => boolean): Promise<void> {
@@ -325,6 +361,7 @@ class ScenarioRun {
 
   async #runSteps(): Promise<void> {
     const { scenario, progress, interrupted } = this.#request;
+    this.#crashes.follow((report) => this.#onCrash(report));
     for (const check of this.#checkList) await check.start?.();
     await this.#disks.enter('steps');
     // A process may make its first call only for an action.
@@ -335,7 +372,7 @@ class ScenarioRun {
     await this.#holdLastFault();
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
-    if (interrupted.aborted) return;
+    if (interrupted.aborted) return this.#judge();
     if (this.#run.refusal !== null) return;
     if (this.#run.ending.aborted)
       return this.#check(inconclusive('cluster', 'the cluster was stopped from outside the scenario'));
@@ -419,6 +456,11 @@ class ScenarioRun {
     return this.#request.redactor.redact({ ...result, topology: topologyOf(this.#run) });
   }
 
+  /** Never passes. Its last check says that the run was interrupted. */
+  interruptedResult(): ScenarioResult {
+    return this.result([...this.#checks, judge(inconclusive('run', 'interrupted'))]);
+  }
+
   result(checks: readonly CheckResult[] = this.#checks): ScenarioResult {
     const { shownTrial } = this.#actions;
     const { scenario, file, seed, flags } = this.#request;
@@ -497,12 +539,16 @@ class ScenarioRun {
   }
 
   #check(report: CheckReport): void {
+    const result = this.#judged(report);
+    this.#checks.push(result);
+    if (!this.#shownCrashes.has(result.detail)) this.#request.progress.check(result);
+  }
+
+  #judged(report: CheckReport): CheckResult {
     const loss = report.outcome === 'failed' ? this.#lossBefore(report.when?.toMs) : null;
-    const result = judge(
+    return judge(
       loss === null ? report : { ...excusedByLoss(report, loss), outcome: 'inconclusive', code: 'undecided' },
     );
-    this.#checks.push(result);
-    this.#request.progress.check(result);
   }
 
   /** Describes the fault that has removed the files of a container by this time. Null if none has. */
@@ -514,14 +560,22 @@ class ScenarioRun {
   async #judge(): Promise<void> {
     const hasViolation = this.#request.failsFast === true && this.#actions.hasEnded;
     const reports: CheckReport[] = [];
-    for (const check of this.#checkList.filter(({ afterViolation }) => !hasViolation || afterViolation !== undefined))
-      for await (const found of (await check.judge?.({ reports, hasFailed: this.#outcome === 'failed' })) ?? []) {
+    const violation = hasViolation
+      ? ({ cause: 'violation', atMs: this.#context.clock.monotonicMs() } as const)
+      : undefined;
+    for (const check of this.#checkList) {
+      const earlyEnd = this.#interruption ?? violation;
+      if (earlyEnd !== undefined && check.afterViolation === undefined) continue;
+      for await (const found of (await check.judge?.({ reports, earlyEnd, hasFailed: this.#outcome === 'failed' })) ??
+        []) {
         // A refusal has stopped the cluster, so no further check can be judged.
         if (this.#run.refusal !== null) return;
         const report = excuseMissedProgress(found, this.#context, { stage: 'inTheEnd' });
-        if (hasViolation && check.afterViolation === 'failures' && report.outcome !== 'failed') continue;
+        // The interruption may have come during this check.
+        if (!isReported(report, check, this.#interruption ?? violation)) continue;
         reports.push(report);
         this.#check(report);
       }
+    }
   }
 }

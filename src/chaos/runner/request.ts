@@ -36,7 +36,7 @@ export interface ScenarioRequest {
   readonly redactor: Redactor;
   /** With a viewer, the recording has the state after each step. */
   readonly viewer?: Viewer | undefined;
-  /** Gets the result before the processes stop. */
+  /** Gets the result before the processes stop. After an interruption, it has only the failures that were seen by then. */
   readonly onResult?: (result: Redacted<ScenarioResult>) => void;
   readonly progress: ProgressListener;
   readonly report: Report;

@@ -316,18 +316,23 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     expect(run.stderr).toBe('clusterctl: warning: cannot write the JUnit report taken.xml: is a directory\n');
   });
 
-  it('has the results of the scenarios that were done when it is interrupted', async () => {
+  it('has the results of the scenarios that were done when it is interrupted, and the crash that it has seen', async () => {
     const first = write('first.yaml', 'cluster: { members: 1 }\nload: false\nsteps: [{ run: "true" }]');
+    write(
+      'crash.sh',
+      `kill -KILL "$(clusterctl status --json | node -p 'JSON.parse(fs.readFileSync(0)).processes[0].pid')"`,
+    );
     const second = write(
       'second.yaml',
-      'cluster: { members: 1 }\nload: false\nsteps: [{ run: touch begun }, { wait: 1h }]',
+      'cluster: { members: 1 }\nload: false\nsteps: [{ run: sh crash.sh }, { wait: 1h }]',
     );
-    const run = chaos('run', first, second, '--junit', 'some.xml');
-    await run.seen(/run touch begun/);
+    const run = chaos('run', first, second, '--junit', 'some.xml', '--report', 'some');
+    await run.seen(/failed +process etcd1/);
     run.child.kill('SIGTERM');
     expect((await run.ended).code).toBe(143);
     const xml = readFileSync(join(folder, 'some.xml'), 'utf8');
     expect(xml.match(/<testsuite .*? errors="\d"/g)?.map((suite) => suite.slice(-2, -1))).toEqual(['0', '1']);
+    expect(xml.match(/<failure .*/g)).toEqual([expect.stringContaining('SIGKILL')]);
   });
 
   it('is written with the report while a cancelled run still waits for a process to stop', async () => {

@@ -40,24 +40,24 @@ export function checkWorkload(history: WorkloadHistory, limits: CheckLimits): re
   return findingsOf({
     client: mistakes.length === 0 ? null : undecided(`${mistakes[0]}${andMore(mistakes.length)}`),
     history: emptiness(history),
-    ...checkKeys(history),
+    ...checkKeys(history, limits.isUnfinished),
     'write gap': writeGapOf(history, limits),
   });
 }
 
 /** Returns the strongest consistency below the history's own that the history does not break. Null if there is none. */
-export function weakerConsistency(history: WorkloadHistory): Consistency | null {
+export function weakerConsistency(history: WorkloadHistory, isUnfinished = false): Consistency | null {
   const { workload, guarantees } = history;
   const holds = (consistency: Consistency) =>
     guaranteesProblem(workload, { ...guarantees, consistency }) === null &&
-    Object.values(checkKeys({ ...history, guarantees: { ...guarantees, consistency } })).every(
+    Object.values(checkKeys({ ...history, guarantees: { ...guarantees, consistency } }, isUnfinished)).every(
       (verdict) => verdict?.type !== 'failed',
     );
   return consistencies.slice(consistencies.indexOf(guarantees.consistency) + 1).find(holds) ?? null;
 }
 
 /** Gives each check its worst verdict on any key. */
-function checkKeys(history: WorkloadHistory): Verdicts {
+function checkKeys(history: WorkloadHistory, isUnfinished = false): Verdicts {
   const keys = groupBy(history.operations, ({ key }) => key);
   const nodes = new Set(history.operations.map(({ node }) => node));
   nodes.delete('');
@@ -69,7 +69,9 @@ function checkKeys(history: WorkloadHistory): Verdicts {
     verdict === clean ? -1 : ['passed', 'undecided', 'failed'].indexOf(verdict.type);
   const worst: Record<string, Verdict> = {};
   for (const [key, operations] of keys) {
-    const { finals, objections } = finalState(history, key, operations, nodes);
+    const { finals, objections } = isUnfinished
+      ? { finals: [], objections: {} }
+      : finalState(history, key, operations, nodes);
     const found = {
       ...checkers[history.workload]({ ...history.guarantees, initial: history.initial, key, operations, finals }),
       ...objections,

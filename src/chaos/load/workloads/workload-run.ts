@@ -239,7 +239,9 @@ export class WorkloadRun {
     await Promise.all(others.map((client) => client.close()));
     const regression = await this.#survey.untilRecovered(isWritable ? settleWithinMs : timeoutMs);
     const decidedMs = now() + cutShortMs;
-    const isDecided = () => isStale() && now() >= decidedMs;
+    // A node that has not recovered has had its time. Only a weaker consistency allows the others to lag for longer.
+    const isStuck = regression !== null && this.#plan.guarantees.consistency === 'linearizable';
+    const isDecided = () => (isStale() || isStuck) && now() >= decidedMs;
     if (workload === 'queue') await drain(this.#survey.clientsWith('definite'), this.#ledger, context);
     else if (workload !== 'lock') await readUntilSettled(this.#finalLanes, this.#ledger, context, isDecided);
     await this.close();

@@ -26,7 +26,7 @@ export type MemberResult = Pick<StepResult, 'outcome' | 'detail' | 'observed' | 
 export type MemberAction = Extract<Action, { type: 'names' | 'state' | 'writes' | 'reads' }>;
 
 type Hears = Extract<MemberState, { type: 'hears' }>;
-type MemberContext = Pick<StepContext, 'run' | 'clock' | 'interrupted'>;
+type MemberContext = Pick<StepContext, 'run' | 'clock' | 'interrupted' | 'lostMembers'>;
 
 /** What a wait compares with. */
 interface Start {
@@ -267,6 +267,8 @@ export class MemberSteps {
     );
     const unwatchLogs = state.type === 'log' ? this.#context.run.observer.watchRaftLogs() : undefined;
     const reached = await this.until(withinMs, async (standings) => {
+      if (members.every((name) => this.#context.lostMembers.includes(name)) && state.type === 'role')
+        return { text: `${listed(members, 'and')} crashed`, isFinal: true };
       const isStalled = clock.monotonicMs() > stalledMs && termsOf(standings) === firstTerms;
       const unseenCandidates = hidden.filter((name) => standings.get(name)?.term !== earlier.get(name)?.term);
       return unmetState(state, standings, this.#membersOf, { isStalled, unseenCandidates }, this.#inState('paused'));

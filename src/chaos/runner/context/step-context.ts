@@ -13,7 +13,7 @@ import type { Run } from '../../../run/run.ts';
 import type { CallWatch } from '../../../run/sharing/call-watch.ts';
 import { followingEndpoints } from '../../../run/sharing/etcdctl-env.ts';
 import { besideRunEnv, withVariables } from '../../../run/variables.ts';
-import type { Observation } from '../../../supervisor/observe/model.ts';
+import { isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import { etcdHealth } from '../../../supervisor/ready/attempt.ts';
 import type { Check } from '../../../supervisor/ready/check.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
@@ -50,6 +50,8 @@ export interface StepContextOptions {
   readonly faults?: FaultWatch;
   /** Whether the first violation aborts `interrupted`. */
   readonly failsFast?: boolean;
+  /** Returns the processes that have crashed for good. */
+  readonly lost?: () => readonly string[];
   /** Keeps checks from the servers of development. Without it, all checks are attempted. */
   readonly calls?: CallWatch;
   /** Adds a qualifier to the run, and shows it at once. `line` is that of its cause in the scenario, or 0 for all steps. */
@@ -107,6 +109,15 @@ export class StepContext {
 
   get failsFast(): boolean {
     return this.#options.failsFast === true;
+  }
+
+  /** The members of any cluster that have crashed for good. The run has failed, and no wait for them can succeed. */
+  get lostMembers(): readonly string[] {
+    const lost = this.#options.lost?.() ?? [];
+    if (lost.length === 0) return [];
+    return this.run.observer
+      .observation()
+      .processes.flatMap((one) => (isMember(one) && lost.includes(one.name) ? one.name : []));
   }
 
   /** The same code, text and line count once, as in a repeated step. */

@@ -1,6 +1,7 @@
 /** Detects and judges process exits that no step or fault requested. */
 
 import { setMaxListeners } from 'node:events';
+import { constants } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import { panicExitCode } from '../../../base/go/panic.ts';
 import { groupBy } from '../../../base/group-by.ts';
@@ -18,6 +19,7 @@ import type { FaultRecord, FaultTimeline } from '../faults/timeline.ts';
 import { watcherReportingCrash } from '../logs/crash-error.ts';
 import type { LogFiles } from '../logs/log-files.ts';
 import { gistSourceLines } from '../logs/log-tail.ts';
+import { pollUntil } from '../waits.ts';
 import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
 import { endsWithRemovalPanic, isUnlisted, removalPanicWarning } from './removal-panic.ts';
 
@@ -54,12 +56,19 @@ export interface Stability {
 export interface WatchedRun extends Pick<Run, 'application' | 'onExit' | 'listen'> {
   readonly supervisor: Pick<Run['supervisor'], 'processes'>;
   readonly observer: Pick<Run['observer'], 'observation'>;
+  readonly faults: Pick<Run['faults'], 'faults'>;
 }
 
 /** Resolves to true if the run itself has caused the first exit of a process, and has started the process again. */
 type ExcuseFirstExit = (process: SupervisedProcess) => Promise<boolean>;
 
 type CrashLogs = Pick<LogFiles, 'lastWords'> & Partial<Pick<LogFiles, 'lastLines'>>;
+
+/** How long a fault may take from its first effect to its announcement. After that, only the end of the run judges the exit. */
+const announcementMaxMs = 30_000;
+/** A signal to a whole job may reach a process this long before the run notices its own. */
+const signalSpreadMs = 1_000;
+const interruptSignals = ['SIGHUP', 'SIGINT', 'SIGTERM'] as const;
 
 export class Crashes {
   readonly #run: WatchedRun;
@@ -76,6 +85,11 @@ export class Crashes {
   readonly #startMs: number;
   /** When `stability` was first called. */
   #stepsEndMs: number | undefined;
+  /** The last crash of each process that is certain to fail the run. */
+  readonly #decided = new Map<string, Crash>();
+  #onDecided = (_report: CheckReport) => {};
+  /** Unix time. Null unless the run was interrupted. */
+  #interruptedMs: number | null = null;
 
   constructor(run: WatchedRun, logs: CrashLogs, clock: Clock, timeline: FaultTimeline, excuse?: ExcuseFirstExit) {
     this.#timeline = timeline;
@@ -97,6 +111,30 @@ export class Crashes {
   /** Aborted when a process other than a member has crashed for good, so that the remaining steps could not test it. */
   get fatal(): AbortSignal {
     return this.#fatal.signal;
+  }
+
+  /** The processes whose crash is certain to fail the run, and that no step has started again. No wait for them can succeed. */
+  get lost(): readonly string[] {
+    return this.#run.supervisor.processes.flatMap(({ spec: { name }, isDown, startedAt }) => {
+      const crash = this.#decided.get(name);
+      return crash !== undefined && isDown && (startedAt?.getTime() ?? 0) <= crash.atMs ? name : [];
+    });
+  }
+
+  /** Sets the listener for each crash that no policy restarts, and that no fault or removal can explain any more. */
+  follow(onDecided: (report: CheckReport) => void): void {
+    this.#onDecided = onDecided;
+  }
+
+  /** Ignores all later exits, because the run has begun to close. */
+  stop(): void {
+    this.#judged.abort();
+  }
+
+  /** Like `stop`. Also ignores the last exits if the signal that has interrupted the run may have caused them. */
+  interrupt(): void {
+    this.#interruptedMs = this.#clock.now();
+    this.stop();
   }
 
   /**
@@ -128,12 +166,12 @@ export class Crashes {
       restarts: false,
     };
     // The log file may receive this block after this listener.
-    this.#crashes.push(setImmediate().then(() => this.#abortIfFatal({ ...crash, words: this.#logs.lastWords(name) })));
+    this.#crashes.push(setImmediate().then(() => this.#noted({ ...crash, words: this.#logs.lastWords(name) })));
   }
 
   /** Resolves to a check for each process that has crashed so far. Later exits belong to the end of the run. */
   async checks(stability: readonly Stability[] = []): Promise<readonly CheckReport[]> {
-    this.#judged.abort();
+    this.stop();
     return crashChecks(await this.#unexplained(), stability, this.#clock);
   }
 
@@ -192,7 +230,9 @@ export class Crashes {
   async #withoutFault(): Promise<readonly Crash[]> {
     const crashes = await Promise.all(this.#crashes);
     const { records } = this.#timeline;
-    return crashes.filter((crash) => crash !== null).filter((crash) => !isCausedByFault(crash, records));
+    return crashes
+      .filter((crash) => crash !== null)
+      .filter((crash) => !isCausedByFault(crash, records) && !isCausedByInterruption(crash, this.#interruptedMs));
   }
 
   async #crashOf(process: SupervisedProcess, exit: Exit): Promise<Crash | null> {
@@ -218,13 +258,33 @@ export class Crashes {
       ...(member && endsWithRemovalPanic(this.#logs.lastLines?.(name, gistSourceLines) ?? []) && { panicked: member }),
       ...(process === this.#run.application && { application: spec.command }),
     };
-    return this.#abortIfFatal(crash);
+    return this.#noted(crash);
   }
 
-  #abortIfFatal(crash: Crash): Crash {
-    if (!crash.restarts && !crash.isMember && !isCausedByFault(crash, this.#timeline.records)) this.#fatal.abort();
+  /** Decides a crash early if it can. A removal that explains a panic may show only later, so `checks` decides that. */
+  async #noted(crash: Crash): Promise<Crash> {
+    if (crash.restarts || crash.panicked !== undefined) return crash;
+
+    // A fault is announced after it is applied, and so possibly after the exit that it causes.
+    const areFaultsKnown = () =>
+      this.#run.faults
+        .faults()
+        .every(({ id, targets }) => !targets.includes(crash.name) || this.#timeline.of(id) !== undefined);
+    const isKnown = await pollUntil(areFaultsKnown, { timeoutMs: announcementMaxMs, clock: this.#clock });
+    if (!isKnown || isCausedByFault(crash, this.#timeline.records)) return crash;
+
+    this.#decided.set(crash.name, crash);
+    if (!crash.isMember) this.#fatal.abort();
+    if (!this.#judged.signal.aborted)
+      for (const report of crashChecks([crash], [], this.#clock)) this.#onDecided(report);
     return crash;
   }
+}
+
+/** A process that handles the signal exits with 0, and a shell with 128 plus its number. */
+function isCausedByInterruption({ exit: { code, signal }, atMs }: Crash, interruptedMs: number | null): boolean {
+  if (interruptedMs === null || atMs < interruptedMs - signalSpreadMs) return false;
+  return code === 0 || interruptSignals.some((name) => signal === name || code === 128 + constants.signals[name]);
 }
 
 /** Returns when the running instance started, or the current time if there is none. */

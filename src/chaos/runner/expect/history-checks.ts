@@ -75,7 +75,8 @@ export function historyChecks(
     wanted && !findings.some(({ check }) => checkersOf[name].includes(check)) ? [name] : [],
   );
   const isBroken = findings.some(({ check, verdict }) => verdict.type === 'failed' && check !== 'write gap');
-  const stillHolds = isBroken && 'workload' in history.value ? weakerConsistency(history.value) : null;
+  const stillHolds =
+    isBroken && 'workload' in history.value ? weakerConsistency(history.value, limits.isUnfinished) : null;
   const { ok: seen } = outcomesOf(history.value);
   const coverage: Coverage = [
     { what: 'successful operations', phase: 'run', required: 1, seen, advice: 'add operations to the load' },

@@ -9,7 +9,7 @@ import type { Participant } from '../../../supervisor/participant.ts';
 import { fromUnixMs, fromUptimeMs } from '../../clock.ts';
 import { type CheckReport, moment, type Span } from '../../result/result.ts';
 import type { Expectations, LeaderlessLimit } from '../../scenario/scenario.ts';
-import type { Check } from '../check.ts';
+import type { Check, Verdicts } from '../check.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
@@ -23,6 +23,7 @@ type LeaderContext = Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'qualify'
 };
 
 export class LeaderChecks implements Check {
+  readonly afterViolation = 'safety';
   readonly #context: LeaderContext;
   readonly #participants: readonly Participant[];
   readonly #observer: Observer;
@@ -73,7 +74,7 @@ export class LeaderChecks implements Check {
     );
   }
 
-  judge(): readonly CheckReport[] {
+  judge({ earlyEnd }: Pick<Verdicts, 'earlyEnd'> = {}): readonly CheckReport[] {
     const { leaderless, oneLeader } = this.#expect;
     const ofClusters = this.#tallies.flatMap(({ names, tally }) => {
       if (oneLeader === null) return [];
@@ -95,7 +96,10 @@ export class LeaderChecks implements Check {
       return { kind: 'one-leader' as const, ...conclusion, when: when && moment(when.fromMs) };
     });
     return [
-      ...leaderless.map((limit) => ({ ...this.#leaderless(limit), subject: limit.cluster ?? undefined })),
+      ...leaderless.map((limit) => ({
+        ...this.#leaderless(limit, earlyEnd?.atMs),
+        subject: limit.cluster ?? undefined,
+      })),
       ...ofClusters,
     ];
   }
@@ -104,7 +108,8 @@ export class LeaderChecks implements Check {
     for (const leave of this.#leave) leave();
   }
 
-  #leaderless({ cluster, limitMs }: LeaderlessLimit): CheckReport {
+  /** The time after `endMs` does not count. */
+  #leaderless({ cluster, limitMs }: LeaderlessLimit, endMs = Number.POSITIVE_INFINITY): CheckReport {
     const { stalls } = this.#context;
     const ids = this.#members(cluster).flatMap(({ member }) => member.clusterId ?? []);
     const hasLed = (id: string) => this.#timeline.periods.some((period) => period.cluster === id);
@@ -120,7 +125,7 @@ export class LeaderChecks implements Check {
         'leaderless',
         'the cluster ID changed, so the time without a leader cannot be measured: remove expect.leaderless from scenarios with a restore',
       );
-    const gaps = this.#gaps(cluster);
+    const gaps = this.#gaps(cluster, endMs);
     const longestMs = gaps.reduce((most, { countedMs }) => Math.max(most, countedMs), 0);
     const excuse = gaps.some(({ excusedMs }) => excusedMs > 0) ? ', not counting the time that faults excuse' : '';
     const detail = `at most ${Math.round(longestMs)} ms without a leader${excuse}`;
@@ -147,7 +152,10 @@ export class LeaderChecks implements Check {
   }
 
   /** Returns the times without a leader, on the clock of the run. */
-  #gaps(cluster: string | null): readonly {
+  #gaps(
+    cluster: string | null,
+    endMs: number,
+  ): readonly {
     readonly group: string;
     readonly when: Span;
     readonly countedMs: number;
@@ -158,7 +166,7 @@ export class LeaderChecks implements Check {
       this.#timeline.leaderless(this.#clock.now(), [id]).map(({ fromMs, toMs }) => {
         const when = { fromMs: fromUnixMs(fromMs, this.#clock), toMs: fromUnixMs(toMs, this.#clock) };
         const excusedMs = this.#impact.leaderlessMs(name, when);
-        return { group: name, when, excusedMs, countedMs: toMs - fromMs - excusedMs };
+        return { group: name, when, excusedMs, countedMs: toMs - fromMs - excusedMs - Math.max(0, when.toMs - endMs) };
       }),
     );
   }

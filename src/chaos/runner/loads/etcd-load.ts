@@ -19,6 +19,9 @@ import { inconclusive } from '../judge.ts';
 import { withDeadline } from '../waits.ts';
 import type { Load, LoadOptions } from './load.ts';
 
+/** The timeout of the final reads if the run has already waited in vain for a recovery. */
+const lastChanceMs = 5_000;
+
 export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions): Load {
   const { run } = context;
   let thread: LoadThread | undefined;
@@ -42,6 +45,7 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
   }
   return {
     groups: [etcdCluster],
+    recordsPending: true,
     async start() {
       const prefix = run.remote?.prefix;
       invariant(prefix !== null, 'a load on a remote cluster has a prefix');
@@ -97,14 +101,20 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       pending.abort();
       invariant(thread !== undefined, 'a load is started before it is finished');
       // The run has failed already, and a member that is stuck would hold up the final reads for a minute.
-      if (context.failsFast && waitedMs > 0) {
+      const giveUp = async () => {
         reports.push(inconclusive('load', 'no final reads were made, because the members have not recovered'));
-        return thread.close();
-      }
+        await thread?.close();
+      };
+      if ((context.failsFast && waitedMs > 0) || context.lostMembers.length > 0) return giveUp();
       const fromMs = context.clock.monotonicMs();
       const removed = removedMembers(run.observer.observation()).length;
       if (removed > 0) thread.updateEndpoints();
-      const regression = await thread.finish();
+      const finishing = thread.finish().then(ok);
+      const finished = await (waitedMs > 0
+        ? withDeadline(lastChanceMs, null, () => finishing, context.clock)
+        : finishing);
+      if (!finished.ok) return giveUp();
+      const regression = finished.value;
       const check = { kind: 'load', subject: 'recovery', when: { fromMs, toMs: context.clock.monotonicMs() } } as const;
       // `finish` rejects unless every member has responded.
       const coverage = [

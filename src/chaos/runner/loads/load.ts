@@ -11,6 +11,8 @@ import type { CoverageSource, HistoryExpectations } from '../expect/history-chec
 export interface Load extends Partial<FailoverClient & MemberClient> {
   /** The clusters or entries that its clients write to. Absent if that is unknown. */
   readonly groups?: readonly string[];
+  /** Whether `close` records the pending requests, so that the history can be checked without `finish`. */
+  readonly recordsPending?: true;
   /** Resolves when the first fault may be injected. Rejects with a message for the user. */
   start(): Promise<void>;
   /** Replaces `start`. Resolves to a member that has acknowledged a write, or to an error. Null if it cannot write to all. */
@@ -24,7 +26,7 @@ export interface Load extends Partial<FailoverClient & MemberClient> {
    * how long the run has already waited in vain for a recovery, which the load need not wait again.
    */
   finish(waitedMs?: number): Promise<void>;
-  /** Checks the history of a finished load. `counts` relates its lines to the faults, unless the load knows better. */
+  /** Checks the history of a finished or closed load. `counts` relates its lines to the faults, unless the load knows better. */
   check(expect: HistoryExpectations, counts: CoverageSource): readonly CheckReport[];
   /** Stops all clients. May be called at any time. */
   close(): Promise<void>;

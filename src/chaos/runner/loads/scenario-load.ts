@@ -1,5 +1,6 @@
 /** Runs the load of a scenario, of whichever kind, and turns its errors into check reports. */
 
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Qualifier } from '../../../base/qualifier.ts';
 import type { Result } from '../../../base/result.ts';
@@ -38,6 +39,9 @@ function createLoad<Type extends keyof Choices>(choice: Choices[Type] & { type: 
   return loadKinds[choice.type](choice, options);
 }
 
+/** A cancelled job has only seconds for its report, and the checkers block this thread. */
+const interruptedBytesMax = 32 * 2 ** 20;
+
 export class ScenarioLoad implements FailoverClient, MemberClient {
   readonly #request: ScenarioRequest;
   readonly #context: StepContext;
@@ -70,8 +74,12 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
   }
 
   #create(): Load | null {
-    const { scenario, seed, folder } = this.#request;
-    return createLoad(scenario.load, { context: this.#context, seed, history: join(folder, 'history.jsonl') });
+    const { scenario, seed } = this.#request;
+    return createLoad(scenario.load, { context: this.#context, seed, history: this.#history });
+  }
+
+  get #history(): string {
+    return join(this.#request.folder, 'history.jsonl');
   }
 
   get #restores(): number {
@@ -126,7 +134,7 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
 
   /** Finishes the load, and checks its history. All faults must be healed. `waitedMs` is as for `Load.finish`. */
   async check(impact: FaultImpact, waitedMs: number): Promise<readonly CheckReport[]> {
-    const { scenario, progress } = this.#request;
+    const { progress, interrupted } = this.#request;
     if (this.#load === null) return [];
     if (this.#restores > this.#knownRestores)
       return [
@@ -137,14 +145,46 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
       ];
     progress.begin('read all keys once more, and check the history', 0);
     const error = await this.#load.finish(waitedMs).then(() => null, reportError);
+    if (interrupted.aborted) return this.checkUnfinished(impact);
+    if (error === null) return this.#checkHistory(this.#load, impact, false);
+    // A crash cancels a workload. After any other error, the history may lack writes.
+    return this.#context.interrupted.aborted ? [error, ...(await this.checkUnfinished(impact))] : [error];
+  }
+
+  /** Stops the clients at once, unless that would spoil the history. Never rejects: `close` reports the error. */
+  async cutShort(): Promise<void> {
+    if (this.#load?.recordsPending) await this.#load.close().catch(() => {});
+  }
+
+  /** Checks the history so far, without final reads. No check passes. */
+  async checkUnfinished(impact: FaultImpact): Promise<readonly CheckReport[]> {
+    if (!this.#load?.recordsPending || this.#restores > this.#knownRestores) return [];
+    const error = await this.#load.close().then(() => null, reportError);
     if (error !== null) return [error];
+    if (this.#request.interrupted.aborted && statSync(this.#history).size > interruptedBytesMax) {
+      this.#request.report(
+        'the history is too long to be checked after an interruption: with --report, pass its history.jsonl to clusterctl chaos check',
+      );
+      return [];
+    }
+    return this.#checkHistory(this.#load, impact, true)
+      .filter(({ kind }) => kind === 'history')
+      .map((report) =>
+        report.outcome === 'passed'
+          ? { ...report, outcome: 'inconclusive', code: 'ended-early', detail: `the run ended early; ${report.detail}` }
+          : report,
+      );
+  }
+
+  #checkHistory(load: Load, impact: FaultImpact, isUnfinished: boolean): readonly CheckReport[] {
+    const { scenario } = this.#request;
     const toRunClock = runClock(this.#startMs);
     const counts = new HistoryCoverage(
       { fromMs: this.#startMs, toMs: this.#context.clock.monotonicMs() },
       this.#context.faults.periods,
       toRunClock,
     );
-    const { groups = clusterNames(this.#context.run.participants) } = this.#load;
+    const { groups = clusterNames(this.#context.run.participants) } = load;
     const excusedMs = (fromMs: number, toMs: number) =>
       impact.lostMs(groups, { fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) });
     const { run, faults } = this.#context;
@@ -154,8 +194,8 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
       warn(gapEndedByHeal(gap, faults.timeline.records, topologyOf(run)));
     };
     if (scenario.load.type === 'plan') warn(uncheckedCluster(faults.timeline.records, run.observer.observation()));
-    return this.#load
-      .check({ ...scenario.expect, excusedMs, onGap }, counts)
+    return load
+      .check({ ...scenario.expect, isUnfinished, excusedMs, onGap }, counts)
       .map((report) =>
         excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context, (span) =>
           impact.lostMs(groups, span),

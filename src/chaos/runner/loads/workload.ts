@@ -62,6 +62,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
   }
   return {
     groups,
+    recordsPending: true,
     async start() {
       for (const text of await (await create()).start()) context.qualify('ambiguous-response', text);
       hasStarted = true;

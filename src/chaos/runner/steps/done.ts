@@ -30,6 +30,11 @@ export function late(context: StepContext, startMs: number, detail: string): Don
   return excuseMissedProgress<Done>({ outcome: 'failed', detail, when }, context);
 }
 
+/** Returns the result of a step that needs a crashed member. The crash fails a check of its own. */
+export function endedByCrash(member: string): Done {
+  return { outcome: 'inconclusive', detail: `ended, because ${member} has crashed` };
+}
+
 /** Joins the results of one fault on each member of a name. */
 export function together([first, ...others]: readonly Done[]): Done {
   invariant(first !== undefined, 'a name stands for a member at least');

@@ -1,9 +1,12 @@
 /** The step `fault`: waits for the roles that it names, injects it, and waits for its effect. */
+import { deferred } from '../../../base/deferred.ts';
 import type { Clock } from '../../../base/ports.ts';
+import { err, type Result } from '../../../base/result.ts';
 import { roleIn } from '../../../faults/model/target-resolver.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../../faults/planning/plan.ts';
 import { type FaultCommand, isInjection, verbOf } from '../../../faults/table.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
+import type { FaultReply } from '../../../supervisor/control/protocol.ts';
 import { leaderProblem, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { FaultFacts, Observation } from '../../../supervisor/observe/model.ts';
@@ -15,7 +18,7 @@ import type { MemberSteps } from '../clusters/member-steps.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { AroundFault } from '../loads/load.ts';
 import { pause } from '../waits.ts';
-import { type Done, late, together } from './done.ts';
+import { type Done, endedByCrash, late, together } from './done.ts';
 import { readinessProblem } from './recovered.ts';
 import { untilFailover } from './until-failover.ts';
 import { checkOf, faultsLeftMs } from './wait-step.ts';
@@ -90,7 +93,11 @@ export class FaultSteps {
       const startMs = this.#clock.monotonicMs();
       const caughtUp = checkOf('caught-up', this.#clock.now());
       const withinMs = recoveredWithinMs + faultsLeftMs(this.#context);
-      const ready = await this.#context.until(withinMs, (now) => caughtUp(now) ?? readinessProblem(run));
+      const ready = await this.#context.until(withinMs, (now) =>
+        this.#context.lostMembers.length > 0 ? null : (caughtUp(now) ?? readinessProblem(run)),
+      );
+      const [crashed] = this.#context.lostMembers;
+      if (crashed !== undefined) return endedByCrash(crashed);
       if (!ready.ok) return late(this.#context, startMs, `${detail}; not ready within ${withinMs} ms: ${ready.error}`);
       await pause(idleMs, interrupted, this.#clock);
       return { outcome, detail: `${detail}; then idle for ${durationText(idleMs)}` };
@@ -130,7 +137,7 @@ export class FaultSteps {
     for (const name of chosen) this.#chosen.add(name);
     // If too few members run, `random` stays, and the fault says what is wrong.
     const aimed = retarget(command, (target) => (target === 'random' ? (names.shift() ?? target) : target));
-    const execute = () => run.faults.execute(aimed);
+    const execute = () => (aimed.type === 'elect' ? this.#elect(aimed) : run.faults.execute(aimed));
     // The load must know of a restore even in a sequence.
     const done = await (!this.#tools.isInSequence() || aimed.type === 'restore'
       ? this.#tools.aroundFault(aimed, execute)
@@ -168,6 +175,17 @@ export class FaultSteps {
       injectedMs,
       ...(observed && { observed }),
     };
+  }
+
+  /** Does not wait for the rest of an election once the steps have ended. The last heal ends the election. */
+  #elect(command: FaultCommand): Promise<Result<FaultReply, string>> {
+    const { run, interrupted } = this.#context;
+    const ended = deferred();
+    if (interrupted.aborted) ended.resolve();
+    interrupted.addEventListener('abort', ended.resolve);
+    return Promise.race([run.faults.execute(command), ended.promise.then(() => err('the run ended early'))]).finally(
+      () => interrupted.removeEventListener('abort', ended.resolve),
+    );
   }
 
   async #warnOfUnreached(processes: readonly string[]): Promise<void> {

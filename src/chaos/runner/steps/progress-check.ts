@@ -1,5 +1,5 @@
 /**
- * The check `expect.progress`. When a wait of a sequence times out, it decides whether the sequence has only missed its
+ * The check `expect.progress`. When a wait of a sequence is overdue, it decides whether the sequence has only missed its
  * state, or the cluster is stuck. It stops the load, and then requires of the connected majority:
  * 1. a leader within `electionMs`;
  * 2. an acknowledged write and, if no fault is active, that every member catches up. The limit is `catchUpMs`, counted
@@ -21,6 +21,7 @@
  */
 
 import { listed } from '../../../base/english.ts';
+import { timerMax } from '../../../faults/elections/election.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
@@ -39,7 +40,10 @@ import type { ObservedRun } from '../faults/observed-run.ts';
 import { pause } from '../waits.ts';
 import { checkOf } from './wait-step.ts';
 
-type ProgressContext = Pick<StepContext, 'clock' | 'faults' | 'stalls' | 'interrupted' | 'poll' | 'noteViolation'> & {
+type ProgressContext = Pick<
+  StepContext,
+  'clock' | 'faults' | 'stalls' | 'interrupted' | 'poll' | 'noteViolation' | 'isFair'
+> & {
   readonly run: Pick<ObservedRun, 'participants'>;
 };
 
@@ -59,6 +63,8 @@ const pollMs = 100;
 const writeMs = 5_000;
 /** An examination lasts at most this many times the longer limit. */
 const limitsMax = 4;
+/** An examination stops the load, so a wait gets at least this long without one, and the time for an election. */
+const undisturbedMinMs = 10_000;
 
 export class ProgressCheck implements Check {
   readonly afterViolation = 'failures';
@@ -82,11 +88,38 @@ export class ProgressCheck implements Check {
     return this.#report === null ? [] : [this.#report];
   }
 
+  /**
+   * Examines the cluster if a wait with the timeout `withinMs` fails, and already while it is overdue, so that a stuck
+   * member does not cost the timeout and then the limit. The limit ends no earlier than the timeout, except in a fair
+   * scenario, whose timeouts the user has not chosen. `succeeds` resolves when the wait has ended.
+   */
+  async watch(succeeds: Promise<boolean>, withinMs: number, electionTimeoutMs: number | null): Promise<Examined> {
+    const { clock, isFair, interrupted } = this.#context;
+    const overdueMs = Math.max(
+      undisturbedMinMs,
+      timerMax * (electionTimeoutMs ?? 0),
+      isFair ? 0 : withinMs - (this.#limits?.catchUpMs ?? 0),
+    );
+    const [ended, succeeded] = [new AbortController(), new AbortController()];
+    const waited = succeeds.then((hasSucceeded) => hasSucceeded && succeeded.abort()).finally(() => ended.abort());
+    const stopped = AbortSignal.any([interrupted, succeeded.signal]);
+    const examine = async () => {
+      await pause(overdueMs, ended.signal, clock);
+      const examined = await this.examine(stopped);
+      if (typeof examined !== 'string' || ended.signal.aborted) return examined;
+      // The cluster may still get stuck in the rest of the wait.
+      await waited;
+      return this.examine(stopped);
+    };
+    const [examined] = await Promise.all([examine(), waited]);
+    return examined;
+  }
+
   /** Call this when a wait has timed out. The load then rests until the try ends. */
-  async examine(): Promise<Examined> {
+  async examine(interrupted = this.#context.interrupted): Promise<Examined> {
     if (this.#limits === undefined) return 'unknown';
     const { catchUpMs, electionMs } = this.#limits;
-    const { clock, interrupted, stalls } = this.#context;
+    const { clock, stalls } = this.#context;
     const caughtUp = checkOf('caught-up', clock.now());
     const startMs = clock.monotonicMs();
     const endMs = stalls.runningMs() + limitsMax * Math.max(catchUpMs, electionMs ?? 0);
@@ -98,7 +131,7 @@ export class ProgressCheck implements Check {
     for (let round = 0; !interrupted.aborted && stalls.runningMs() < endMs; round++) {
       const now = await this.#context.poll();
       const majority = this.#majorityIn(now);
-      if (majority === null) return 'unknown';
+      if (majority === null || interrupted.aborted) return 'unknown';
       if (round === 0) this.#requests.rest();
 
       const leader = newestLeader(majority.members);
@@ -119,6 +152,7 @@ export class ProgressCheck implements Check {
 
         const writeProblem: string | null = hasWritten ? null : await this.#writeProblem(leader);
         hasWritten = writeProblem === null;
+        if (interrupted.aborted) return 'unknown';
 
         const problem = writeProblem ?? (now.faults.length === 0 ? caughtUp(now) : null);
         if (problem === null) return 'working';

@@ -28,7 +28,7 @@ const lastLookMs = 2_000;
 type RecoveryRequest = Pick<ScenarioRequest, 'scenario' | 'progress' | 'interrupted'>;
 
 interface RecoveryContext
-  extends Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'interrupted' | 'until' | 'memberTrouble'> {
+  extends Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'interrupted' | 'until' | 'memberTrouble' | 'lostMembers'> {
   readonly run: Pick<WatchedRun, 'supervisor' | 'observer'>;
 }
 
@@ -118,8 +118,12 @@ async function untilRecovered(
   const { observer } = context.run;
   const goal = goalOf(observer.observation());
   const clusterProblem = checkOf('caught-up', context.clock.now());
+  let crashed: string | undefined;
   const problemOf = (now: Observation) => {
     const readiness = readinessNow(applicationProcesses(context));
+    // A process that is not ready may depend on any crashed one.
+    [crashed] = readiness.type === 'ready' ? context.lostMembers : crashes.lost;
+    if (crashed !== undefined) return null;
     return (hasCluster(now) ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
   };
   progress.begin(`wait until ${goal}`, 0);
@@ -127,6 +131,7 @@ async function untilRecovered(
   const fromMs = context.clock.monotonicMs() - waitedInVainMs;
   const timeoutMs = Math.max(lastLookMs, recoveryTimeoutMs - waitedInVainMs);
   const recovered = await context.until(timeoutMs, problemOf, interrupted);
+  if (crashed !== undefined) return inconclusive('recovery', `not checked, because ${crashed} has crashed`);
   if (!recovered.ok) {
     const when = { fromMs, toMs: context.clock.monotonicMs() };
     const detail = `not within ${Math.round((waitedInVainMs + timeoutMs) / 1_000)} s: ${recovered.error}${await context.memberTrouble()}`;

@@ -21,7 +21,7 @@ export interface SequenceTools {
   readonly context: Pick<StepContext, 'run' | 'clock' | 'faults' | 'interrupted' | 'until'>;
   readonly members: Pick<MemberSteps, 'electionMs' | 'members' | 'standings' | 'until' | 'untilConnected' | 'requests'>;
   readonly around: AroundSequence;
-  readonly progress: Pick<ProgressCheck, 'examine'>;
+  readonly progress: Pick<ProgressCheck, 'examine' | 'watch'>;
   /** Returns a function that says why the members have not caught up, or null. */
   caughtUp(): (now: Observation) => string | null;
   /** Carries out the steps of one try. Resolves to the step that has not reached its state, or to null. */
@@ -133,8 +133,16 @@ async function untilRecovered(tools: SequenceTools, triedMs: number | null): Pro
   const { context, members } = tools;
   const nowMs = context.clock.monotonicMs();
   const waitedMs = triedMs === null ? 0 : Math.max(0, nowMs - lastHealMs(context.faults.periods, triedMs));
-  const recovered = await context.until(Math.max(recoveryMinMs, recoveryTimeoutMs - waitedMs), tools.caughtUp());
-  if (recovered.ok || (await tools.progress.examine().finally(() => members.requests.end())) === 'working') return null;
+  const withinMs = Math.max(recoveryMinMs, recoveryTimeoutMs - waitedMs);
+  const recovering = context.until(withinMs, tools.caughtUp());
+  const examined = await tools.progress.watch(
+    recovering.then(({ ok }) => ok),
+    withinMs,
+    members.electionMs,
+  );
+  await members.requests.end();
+  const recovered = await recovering;
+  if (recovered.ok || examined === 'working') return null;
   return { detail: recovered.error, until: 'caught-up' };
 }
 

@@ -9,6 +9,7 @@ import { targetsOf } from '../../../faults/planning/plan.ts';
 import { isInjection, verbOf } from '../../../faults/table.ts';
 import type { StateCaption } from '../../recording/format.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
+import { pastSnapshot } from '../../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../../scenario/schedule.ts';
 import type { Actions } from '../actions/actions.ts';
 import type { MemberSteps } from '../clusters/member-steps.ts';
@@ -23,7 +24,7 @@ import { pause } from '../waits.ts';
 import { untilFired } from './aimed-kills.ts';
 import { runCommandStep } from './command-step.ts';
 import { CountedElections } from './counted-elections.ts';
-import { type Done, withAnswers } from './done.ts';
+import { type Done, endedByCrash, withAnswers } from './done.ts';
 import { FaultSteps, type FaultStepTools } from './fault-step.ts';
 import { type FaultStep, Overlaps } from './overlaps.ts';
 import type { ProgressCheck } from './progress-check.ts';
@@ -36,7 +37,7 @@ type Single = Exclude<Task, { type: 'list' | 'parallel' | 'sequence' }>;
 interface Steering {
   readonly members: MemberSteps;
   readonly around: AroundSequence;
-  readonly progress: Pick<ProgressCheck, 'examine'>;
+  readonly progress: Pick<ProgressCheck, 'examine' | 'watch'>;
 }
 
 interface StepTools extends Partial<Pick<FaultStepTools, 'aroundFault' | 'failovers'>> {
@@ -45,6 +46,8 @@ interface StepTools extends Partial<Pick<FaultStepTools, 'aroundFault' | 'failov
   readonly actions?: Actions;
   readonly steering?: Steering;
 }
+
+const endedEarly: Done = { outcome: 'inconclusive', detail: 'the run ended during this step' };
 
 export class StepRunner {
   readonly #context: StepContext;
@@ -63,6 +66,7 @@ export class StepRunner {
   readonly #steering: Steering | undefined;
   /** The try of the running sequence. Null outside one. */
   #try: number | null = null;
+  #isInSequence = false;
   #hasStopped = false;
   readonly #clock: Clock;
 
@@ -89,6 +93,11 @@ export class StepRunner {
    */
   get results(): readonly StepResult[] {
     return this.#results;
+  }
+
+  /** Whether a sequence runs, or prepares its next try. */
+  get isInSequence(): boolean {
+    return this.#isInSequence;
   }
 
   /** True once a step has not passed. */
@@ -197,13 +206,25 @@ export class StepRunner {
       context: this.#context,
       caughtUp: () => checkOf('caught-up', this.#clock.now()),
     };
+    const [crashed] = this.#context.lostMembers;
+    const obstacle = crashed === undefined ? absence : endedByCrash(crashed).detail;
+    this.#isInSequence = true;
     const done =
-      absence === null
+      obstacle === null
         ? await runSequence(task, { ...tools, carryOut: (steps, number) => this.#tryOnce(step, steps, number) })
-        : ({ outcome: 'inconclusive', detail: absence } as const);
-    if (this.#context.interrupted.aborted || this.#hasStopped) return;
+        : ({ outcome: 'inconclusive', detail: obstacle } as const);
+    this.#isInSequence = false;
+    if (this.#hasStopped) return;
     const endMs = this.#clock.monotonicMs();
-    this.#note({ text, name, line, action: 'sequence', startMs, endMs, ...done });
+    this.#note({
+      text,
+      name,
+      line,
+      action: 'sequence',
+      startMs,
+      endMs,
+      ...(this.#context.interrupted.aborted ? endedEarly : done),
+    });
   }
 
   /** The step that misses its state counts as passed, because the result of the sequence reports it. */
@@ -214,6 +235,7 @@ export class StepRunner {
     await this.carryOut(steps).finally(() => {
       this.#try = null;
     });
+    if (this.#context.interrupted.aborted) return null;
     const own = this.#results.slice(first);
     const miss = own.find(({ outcome }) => outcome === 'inconclusive');
     if (miss === undefined || own.some(({ outcome }) => outcome === 'failed')) return null;
@@ -256,7 +278,9 @@ export class StepRunner {
     }
     const endMs = done.healsMs ?? this.#clock.monotonicMs() + expectWithinMs;
     const answers = done.outcome === 'passed' ? await this.#expect(step, endMs) : [];
-    if (this.#context.interrupted.aborted) return;
+    // The steps of a sequence are the story of its failure, so the one that was cut short is kept, without a verdict.
+    const isCutShort = this.#context.interrupted.aborted;
+    if (isCutShort && this.#try === null) return;
     const at = this.#results.length;
     const action = { action: task.type, ...(task.type === 'wait' && { until: task.until }) };
     this.#note({
@@ -267,8 +291,9 @@ export class StepRunner {
       ...(this.#try !== null && { try: this.#try }),
       startMs,
       endMs: this.#clock.monotonicMs(),
-      ...withAnswers(done, answers),
+      ...(isCutShort ? endedEarly : withAnswers(done, answers)),
     });
+    if (isCutShort) return;
     const { faults = [], healsMs = Number.POSITIVE_INFINITY, injectedMs } = done;
     if (task.type === 'fault' && injectedMs !== undefined)
       this.#checkOverlaps({ text, startMs: dueMs ?? startMs, injectedMs, forMs: task.command.forMs }, faults);
@@ -313,7 +338,7 @@ export class StepRunner {
   /** Changes the result of a fault whose expectation was met at first, but no longer is. */
   #revoke(at: number, done: Done, answer: CheckReport): void {
     const result = this.#results[at];
-    if (result === undefined || result.outcome === 'failed') return;
+    if (result === undefined || result.outcome === 'failed' || this.#context.interrupted.aborted) return;
     const later = { ...answer, detail: `met at first, but not later in the fault: ${answer.detail}` };
     this.#note({ ...result, ...withAnswers(done, [later]) }, at);
   }
@@ -353,10 +378,17 @@ export class StepRunner {
 
   /** In a sequence, a wait that times out may have met a bug. If the members were only slow, it gets a second chance. */
   async #doOrExamine(task: Single): Promise<Done> {
-    const done = await this.#do(task);
-    if (done.outcome !== 'inconclusive' || this.#try === null || !awaitsProgress(task)) return done;
-    const examined = (await this.#steering?.progress.examine()) ?? 'unknown';
-    if (examined === 'working' && task.type !== 'state') return this.#do(task);
+    const doing = this.#do(task);
+    if (this.#steering === undefined || this.#try === null || !awaitsProgress(task)) return doing;
+    const { progress, members } = this.#steering;
+    const succeeds = doing.then(({ outcome }) => outcome !== 'inconclusive');
+    const withinMs = watchedTimeoutOf(task);
+    if (withinMs === null && (await succeeds)) return doing;
+    const examined = await (withinMs === null
+      ? progress.examine()
+      : progress.watch(succeeds, withinMs, members.electionMs));
+    const done = await doing;
+    if (examined === 'working' && done.outcome === 'inconclusive' && task.type !== 'state') return this.#do(task);
     return typeof examined === 'string' ? done : { outcome: examined.outcome, detail: examined.detail };
   }
 
@@ -414,4 +446,13 @@ function awaitsProgress(task: Single): boolean {
   if (task.type === 'writes' || task.type === 'reads') return task.withinMs !== null;
   if (task.type === 'state') return task.state.type === 'role' && task.state.role === 'leader';
   return task.type === 'wait' && (task.until === 'caught-up' || task.until === 'leader');
+}
+
+/**
+ * Returns the timeout of a step during which the cluster may be examined. Null for writes that are meant to take long,
+ * and for an election, whose winner must not get the write of an examination.
+ */
+function watchedTimeoutOf(task: Single): number | null {
+  if (task.type === 'writes') return task.count === pastSnapshot || task.forMs !== undefined ? null : task.withinMs;
+  return task.type === 'reads' || (task.type === 'wait' && task.until === 'caught-up') ? task.withinMs : null;
 }

@@ -5,7 +5,7 @@ import { inTerm } from '../../../supervisor/observe/event-text.ts';
 import { isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import type { Milestone } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
-import { type Done, late } from './done.ts';
+import { type Done, endedByCrash, late } from './done.ts';
 import { recoveredCheck, unrecovered } from './recovered.ts';
 
 /** In a sequence, a timeout is a missed state, and not a failure. */
@@ -21,11 +21,15 @@ export async function waitFor(
       ? recoveredCheck(context, checkOf('caught-up', context.clock.now()))
       : checkOf(until, context.clock.now());
   let lost: string | undefined;
+  let crashed: string | undefined;
   const waited = await context.until(withinMs, (now) => {
     // The verdict is known, so the rest of the time would only delay it.
     if (until === 'recovered' && now.faults.length === 0) [lost] = context.lostProbes;
-    return lost === undefined ? problemOf(now) : null;
+    const problem = lost === undefined ? problemOf(now) : null;
+    crashed = problem === null ? undefined : neededAmong(context.lostMembers, until, now);
+    return crashed === undefined ? problem : null;
   });
+  if (crashed !== undefined) return endedByCrash(crashed);
   const tookMs = Math.round(context.clock.monotonicMs() - startMs);
   if (lost !== undefined)
     return late(context, startMs, `not after ${tookMs} ms: the probe ${lost} has missed its limit, and is still down`);
@@ -37,6 +41,13 @@ export async function waitFor(
   const now = context.run.observer.observation();
   const exceptions = until === 'recovered' ? unrecovered(now) : [];
   return { outcome: 'passed', detail: [`after ${tookMs} ms${reached(until, now)}`, ...exceptions].join('; ') };
+}
+
+/** Returns a crashed member without which the state cannot be reached. A leader needs only a majority. */
+function neededAmong(crashed: readonly string[], until: Milestone, { processes }: Observation): string | undefined {
+  if (until === 'healed') return undefined;
+  const needsAll = until === 'caught-up' || until === 'recovered';
+  return needsAll || 2 * crashed.length >= processes.filter(isMember).length ? crashed[0] : undefined;
 }
 
 /** Returns how long it takes until the last fault with a time is due to heal. */

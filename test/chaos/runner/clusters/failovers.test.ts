@@ -339,6 +339,16 @@ describe('the final wait for a recovery', () => {
     expect(run.clock.now()).toBe(62_000);
   });
 
+  it.each(['recovered', 'caught-up'])('ends with a wait for %s when a member has crashed for good', async (until) => {
+    const run = rehearse(`steps: [{ wait: leader }, { wait: ${until}, within: 5m }]`);
+    run.cluster.set('c', { role: null }, { state: 'stopped', ready: false });
+    Object.defineProperty(run.context, 'lostMembers', { get: () => (run.clock.now() < 2_000 ? [] : ['c']) });
+    await run.play();
+    expect(run.steps.results).toMatchObject([{ outcome: 'passed' }, { detail: 'ended, because c has crashed' }]);
+    expect(await recover(run)).toMatchObject({ outcome: 'inconclusive', detail: 'not checked, because c has crashed' });
+    expect(run.clock.now()).toBe(2_000);
+  });
+
   it('is inconclusive without a leader if a member was not added again', async () => {
     const run = rehearse('');
     vi.spyOn(run.context.faults.timeline, 'absent', 'get').mockReturnValue(['b']);

@@ -1,6 +1,7 @@
 /** Which exits fail a scenario, and what its report says about them. */
 
 import { describe, expect, it } from 'vitest';
+import { pause } from '../../../../src/base/pause.ts';
 import { historyClock } from '../../../../src/chaos/clock.ts';
 import { isCrashLoop, requiredUptimeMs } from '../../../../src/chaos/runner/crashes/crash-loop.ts';
 import { type Crash, Crashes, crashChecks, isCausedByFault } from '../../../../src/chaos/runner/crashes/crashes.ts';
@@ -8,6 +9,7 @@ import { type FaultRecord, FaultTimeline } from '../../../../src/chaos/runner/fa
 import { judge } from '../../../../src/chaos/runner/judge.ts';
 import { parseFault } from '../../../../src/faults/planning/parse.ts';
 import type { Run } from '../../../../src/run/run.ts';
+import type { Exit } from '../../../../src/supervisor/process/machine.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { calm, facts, member as memberFacts } from '../../../ui/observations.ts';
 
@@ -118,6 +120,7 @@ it('does not count the time since the previous start as uptime while a restart i
   };
   const run = {
     application: worker,
+    faults: { faults: () => [] },
     supervisor: { processes: [worker] },
     observer: { observation: () => ({ events: [] }) },
     onExit: (listener: (...args: unknown[]) => void) => listener(worker, exit),
@@ -149,6 +152,7 @@ describe('the panic of a real etcd', () => {
     const process = { spec: { name: 'etcd3', endpoint: {} }, state: { type: 'running' }, until: async () => {} };
     const run = {
       observer: { observation: () => observation },
+      faults: { faults: () => [] },
       onExit: (listener: (...args: unknown[]) => void) => listener(process, { code: 2, signal: null }),
     };
     const logs = { lastWords: () => '', lastLines: () => lines };
@@ -158,5 +162,73 @@ describe('the panic of a real etcd', () => {
 
     expect(await crashes.checks()).toMatchObject(isWarning ? [] : [{ outcome: 'failed' }]);
     expect(await crashes.warnings()).toEqual(isWarning ? [expect.stringMatching(/^etcd3 panicked.*21966/)] : []);
+  });
+});
+
+describe('the exit of a member', () => {
+  const never = new AbortController().signal;
+  const segfault: Exit = { code: null, signal: 'SIGSEGV' };
+
+  /** `active` are faults that have been applied, but not announced. */
+  function watched(active: readonly FaultRecord[] = []) {
+    const [clock, timeline] = [new ManualClock(), new FaultTimeline()];
+    const member = {
+      spec: { name: 'etcd3', endpoint: {} },
+      state: { type: 'running' },
+      isDown: true,
+      until: async () => {},
+    };
+    let onExit = (_process: unknown, _exit: Exit) => {};
+    const run = {
+      supervisor: { processes: [member] },
+      faults: { faults: () => active.map((record) => record.fault) },
+      onExit(listener: typeof onExit) {
+        onExit = listener;
+      },
+    };
+    const crashes = new Crashes(run as unknown as Run, { lastWords: () => '' }, clock, timeline);
+    const shown: string[] = [];
+    crashes.follow(({ detail }) => shown.push(detail));
+    const exitWith = async (status: Exit) => {
+      onExit(member, status);
+      await clock.run(pause(100, never, clock));
+    };
+    return { clock, timeline, member, crashes, shown, exitWith };
+  }
+
+  it('is reported at once, and the member is lost until a step starts it', async () => {
+    const { member, crashes, shown, exitWith } = watched();
+    await exitWith(segfault);
+    expect([shown, crashes.lost]).toEqual([[expect.stringContaining('SIGSEGV')], ['etcd3']]);
+    member.isDown = false;
+    expect(crashes.lost).toEqual([]);
+  });
+
+  it('is not reported if its fault is announced only after it', async () => {
+    const kills = fault('kill', 'etcd3', 0, 1_000);
+    const { clock, timeline, crashes, shown, exitWith } = watched(kills);
+    await exitWith({ code: null, signal: 'SIGKILL' });
+    for (const kill of kills) timeline.inject(kill.fault, 0);
+    await clock.run(pause(100, never, clock));
+    expect([shown, crashes.lost, await crashes.checks()]).toEqual([[], [], []]);
+  });
+
+  it.each([
+    ['SIGSEGV', 0, 1],
+    ['SIGTERM', 0, 0],
+    ['SIGTERM', 5_000, 1],
+  ] as const)('by %s, %i ms before an interruption, gives %i failed checks', async (signal, beforeMs, count) => {
+    const { clock, crashes, exitWith } = watched();
+    await exitWith({ code: null, signal });
+    await clock.advance(beforeMs);
+    crashes.interrupt();
+    expect(await crashes.checks()).toHaveLength(count);
+  });
+
+  it('after an interruption is no crash', async () => {
+    const { crashes, exitWith } = watched();
+    crashes.interrupt();
+    await exitWith(segfault);
+    expect(await crashes.checks()).toEqual([]);
   });
 });

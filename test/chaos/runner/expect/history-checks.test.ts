@@ -12,14 +12,15 @@ import type { Line } from '../../history/model.ts';
 interface Expected {
   readonly promises?: Readonly<Partial<Record<PromiseName, boolean>>>;
   readonly writeGapMs?: number;
+  readonly isUnfinished?: boolean;
 }
 
-function resultsOf(lines: readonly Line[], { promises = {}, writeGapMs }: Expected = {}) {
+function resultsOf(lines: readonly object[], { promises = {}, writeGapMs, isUnfinished = false }: Expected = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const file = join(folder, 'history.jsonl');
   writeFileSync(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   const output = new Map(Object.entries(promises) as [PromiseName, boolean][]); // the keys are typed above
-  const results = historyChecks(file, { promises: output, writeGapMs: writeGapMs ?? null }).map(judge);
+  const results = historyChecks(file, { promises: output, writeGapMs: writeGapMs ?? null, isUnfinished }).map(judge);
   rmSync(folder, { recursive: true });
   return results;
 }
@@ -71,4 +72,18 @@ it.each([
   );
   const names = stillHolds === undefined ? ['linearizability', 'lost writes'] : ['linearizability'];
   expect(failed.map((check) => [check.name, check.stillHolds])).toEqual(names.map((name) => [name, stillHolds]));
+});
+
+it.each([
+  ['eventual', false, true],
+  ['eventual', true, false],
+  ['linearizable', true, true],
+])('a stale last read of an %s register, with isUnfinished %s, fails: %s', (consistency, isUnfinished, fails) => {
+  const operation = { key: 'k', client: 'c', node: 'a', outcome: 'ok' };
+  const lines = [
+    { version: 1, workload: 'register', consistency },
+    { ...operation, type: 'write', value: 'v', call: 1, return: 2 },
+    { ...operation, type: 'read', answer: null, call: 3, return: 4 },
+  ];
+  expect(resultsOf(lines, { isUnfinished }).some(({ outcome }) => outcome === 'failed')).toBe(fails);
 });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { pause } from '../../../../src/base/pause.ts';
 import { err, ok } from '../../../../src/base/result.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
 import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';
@@ -27,6 +28,7 @@ async function examine(prepare: (cluster: FakeCluster) => void, behaviour: Behav
   const context = {
     clock,
     run,
+    isFair: false,
     faults: new FaultWatch(run.observer, clock, new FaultTimeline(() => behaviour.absent ?? [])),
     stalls: new Stalls(clock),
     interrupted: new AbortController().signal,
@@ -133,4 +135,51 @@ it.each<[string, readonly string[], Behaviour]>([
     for (const fault of faults) cluster.inject(fault);
   };
   expect((await examine(inject, behaviour)).text).toBe('unknown');
+});
+
+/** `c` lags by 7 entries during a wait, and gets one every `entryMs`. The limit is 30 s. A violation ends the wait. */
+async function watchLaggard(withinMs: number, isFair: boolean, entryMs = 1_000_000) {
+  const cluster = new FakeCluster(['a', 'b', 'c'], { hasCommit: true });
+  const { clock, run } = cluster;
+  cluster.elect('a');
+  for (const [name, raftIndex] of Object.entries({ a: 10, b: 10, c: 3 }))
+    cluster.set(name, { hasCommit: true, raftIndex, appliedIndex: null });
+  for (let entry = 1; entry <= 7; entry++)
+    clock.after(entry * entryMs, () => cluster.set('c', { raftIndex: 3 + entry }));
+  const violated = new AbortController();
+  const context = {
+    clock,
+    run,
+    isFair,
+    faults: new FaultWatch(run.observer, clock),
+    stalls: new Stalls(clock),
+    interrupted: violated.signal,
+    poll: async () => run.observer.observation(),
+    noteViolation: () => violated.abort(),
+  };
+  let rests = 0;
+  const requests = { rest: () => void rests++, write: async () => ok({ detail: '' }) };
+  const check = new ProgressCheck({ catchUpMs: 30_000, electionMs: null }, context, requests);
+  const succeeds = pause(Math.min(withinMs, 7 * entryMs), violated.signal, clock).then(
+    () => clock.now() >= 7 * entryMs,
+  );
+  await clock.run(check.watch(succeeds, withinMs, 2_000));
+  return { outcomes: check.judge().map(({ outcome }) => outcome), tookMs: clock.now(), rests };
+}
+
+it.each([
+  [100_000, true, 40_000],
+  [100_000, false, 100_000],
+  [30_000, false, 40_000],
+  [4_000, true, 34_000],
+])('a stuck member fails a wait of %i ms, with fair %s, after %i ms', async (withinMs, isFair, tookMs) => {
+  expect(await watchLaggard(withinMs, isFair)).toMatchObject({ outcomes: ['failed'], tookMs });
+});
+
+it('a member that keeps advancing may take longer than the limit', async () => {
+  expect(await watchLaggard(100_000, true, 12_000)).toMatchObject({ outcomes: [], tookMs: 84_000 });
+});
+
+it('a wait that succeeds soon does not stop the load', async () => {
+  expect(await watchLaggard(100_000, true, 1_000)).toEqual({ outcomes: [], tookMs: 7_000, rests: 0 });
 });

@@ -40,6 +40,8 @@ interface Behaviour {
   readonly busy?: readonly string[];
   /** What each check of progress in turn finds. */
   readonly examined?: Examined[];
+  /** When the run is interrupted. */
+  readonly interruptedMs?: number;
   /** What each link has carried before. */
   readonly sentBefore?: Readonly<Record<string, number>>;
 }
@@ -82,6 +84,8 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
     });
   };
   const observer = { ...cluster.run.observer, refreshRoles: async () => {} };
+  const interruption = new AbortController();
+  if (behaviour.interruptedMs !== undefined) clock.after(behaviour.interruptedMs, () => interruption.abort());
   const context = {
     clock,
     run: {
@@ -90,7 +94,8 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
       everybody: [],
       faults: { execute, faults: () => [], traffic },
     },
-    interrupted: new AbortController().signal,
+    interrupted: interruption.signal,
+    lostMembers: [],
     faults: { healed: async () => {}, periods: [] },
     untilBaseline: async () => {},
     until: async (ms: number) => {
@@ -130,7 +135,8 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
   const progress = { begin() {}, end() {}, check() {}, say: (sentence: string) => void said.push(sentence) };
   const aroundFault = <T>(_: FaultCommand, run: () => Promise<T>) => waiting('wait for the workload')(run);
   const examine = async () => examined.shift() ?? 'unknown';
-  const steering = { members, progress: { examine }, around: waiting('wait for the workload') };
+  const watch = async (succeeds: Promise<boolean>) => ((await succeeds) ? 'unknown' : examine());
+  const steering = { members, progress: { examine, watch }, around: waiting('wait for the workload') };
   const steps = new StepRunner(context, progress, { aroundFault, steering });
   let isDone = false;
   const done = steps
@@ -345,4 +351,20 @@ describe.each(['writes: 3, until: acknowledged', 'reads: all, until: served'])('
     const { said } = await play(sequence(role), { ...refusing, ...change });
     expect(said[0]).toMatch(/\(status 421\)\.$/);
   });
+});
+
+it.each([
+  ['its preparation', 100, [['sequence', 'inconclusive']]],
+  [
+    'a wait',
+    3_000,
+    [
+      ['names', 'passed'],
+      ['state', 'inconclusive'],
+    ],
+  ],
+])('a sequence that is interrupted in %s keeps its steps, and fails none', async (_, interruptedMs, expected) => {
+  const { results } = await play('{ names: { x: follower } }, { wait: x is leader, within: 1m }', { interruptedMs });
+  expect(results.map(({ action, outcome }) => [action, outcome])).toEqual(expected);
+  expect(results.at(-1)?.detail).toBe('the run ended during this step');
 });
