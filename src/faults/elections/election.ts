@@ -138,13 +138,20 @@ class Election {
       if (usurper !== undefined)
         return err(`${usurper} has won term ${contest.termOf(usurper)} before ${candidate} could`);
 
+      if (result.outcome === 'split' && !contest.lacksPreVote && !contest.showsPreVotes)
+        await this.#awaitNextCampaign();
+
       this.#progress = progressAfter(this.#progress, result);
       action = nextAction(this.#progress, contest);
     }
 
     if (action.outcome !== 'undecided') return ok({ outcome: action.outcome, term: contest.term });
+    const isOutrun = this.#progress.last === 'preempted' || this.#progress.last === 'outrun';
+    const cause = isOutrun
+      ? `a voter kept beginning a new term before ${candidate} could ask`
+      : 'check that the members report their terms, or raise --election-timeout';
     return err(
-      `${voters.join(', ')} did not hear a request for votes from ${candidate} first in ${roundsMax} tries: check that the members report their terms, or raise --election-timeout`,
+      `${voters.join(', ')} did not hear a request for votes from ${candidate} first in ${roundsMax} tries: ${cause}`,
     );
   }
 
@@ -159,6 +166,24 @@ class Election {
     const outcome = await this.#exchange(timerMax);
     const hadResponse = hasAskedFirst && (await this.#tools.traffic(this.#responses)) > responses;
     return { type, outcome, hadResponse };
+  }
+
+  /**
+   * After a split vote, waits with all links closed until a member sends its next request. Some Rafts, such as
+   * canonical/raft, request pre-votes only for the first campaign. From then on, they behave as without pre-vote.
+   */
+  async #awaitNextCampaign(): Promise<void> {
+    const links = [...this.#requests, ...this.#responses];
+    await this.#pass([]);
+    const before = this.#contest.reports;
+    const sent = await this.#tools.traffic(links);
+    const endMs = this.#tools.nowMs() + timerMax * this.#timeoutMs;
+    for (let hasSent = false; !hasSent && !this.#contest.lacksPreVote && this.#tools.nowMs() < endMs; ) {
+      await this.#tools.sleep(this.#stepMs);
+      hasSent = (await this.#tools.traffic(links)) > sent;
+      await this.#poll();
+      this.#contest.lacksPreVote = this.#contest.rulesOutPreVote(before);
+    }
   }
 
   /** Estimates the election timeout from the time until the first campaign. Keeps the default if none shows. */
@@ -212,7 +237,16 @@ class Election {
   async #catchUp(reconnects: boolean): Promise<RoundOutcome> {
     const contest = this.#contest;
     await this.#pass(this.#responses);
-    await this.#until(() => contest.term >= contest.votersTerm, responseTime * this.#timeoutMs);
+    const hasCaughtUp = () => contest.term >= contest.votersTerm;
+    await this.#until(hasCaughtUp, responseTime * this.#timeoutMs);
+
+    // A leader may ignore requests for votes, as in openraft. It learns the term only when its heartbeat is refused.
+    const refusing = this.#requests.filter(({ to }) => contest.termOf(to) > contest.term);
+    if (contest.leads && refusing.length > 0) {
+      await this.#pass(refusing);
+      await this.#pass(this.#responses);
+      await this.#until(hasCaughtUp, responseTime * this.#timeoutMs);
+    }
 
     // Without pre-vote, the next term of the voters makes the vote void.
     if (contest.lacksPreVote) {
@@ -238,7 +272,8 @@ class Election {
     // A candidate that is still a pre-candidate from an earlier round does not show when it sends a new request.
     const showsRequest = isFirst || !contest.requestsPreVotes(isFirst);
     const hasRequested = () => showsRequest && contest.requestsPreVotes(isFirst);
-    while (!contest.isFarEnoughAhead && !hasRequested()) {
+    // A leader begins no campaign, however long it gets.
+    while (!contest.leads && !contest.isFarEnoughAhead && !hasRequested()) {
       const { term } = contest;
       await this.#untilCampaign(() => contest.term > term || hasRequested());
       if (contest.term <= term) break;

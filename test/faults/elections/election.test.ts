@@ -173,3 +173,32 @@ it.each([true, false])(
     expect(new Set(await outcomes(5))).toEqual(new Set(['won']));
   },
 );
+
+it('elects a candidate after a split vote, if only the first campaign has a pre-vote', async () => {
+  const traits = { hasPreVote: true, hasLease: true, timer: 'clock', shows: 'votes' } as const;
+  const outcomes = await forAllSeeds(async (seed) => {
+    const model = new VotingModel({ a: 5, b: 5, c: 5 }, traits, seededRandom(seed));
+    Object.assign(model, { preVotesOnce: true, losesAfterReset: true, needsHandshake: false });
+    await model.setPaused(['a'], true);
+    const held = await holdElection(
+      { candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: 1.6 * timerMinMs },
+      model,
+    );
+    return held.ok ? held.value.outcome : held.error;
+  });
+  expect(outcomes).toEqual(always('won'));
+});
+
+it('elects an old leader that ignores requests for votes within six election timeouts', async () => {
+  const traits = { hasPreVote: false, hasLease: true, timer: 'clock', shows: 'all' } as const;
+  const timeoutMs = 2 * timerMinMs;
+  const timesMs = await forAllSeeds(async (seed) => {
+    const model = new VotingModel({ b: 5, a: 5, c: 5 }, traits, seededRandom(seed));
+    // Only the leader of term 1 steps down by itself.
+    for (const member of model.members) member.term = 2;
+    await model.setPaused(['a'], true);
+    await holdElection({ candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs }, model);
+    return model.winners.join() === 'b' && model.heard.size === 0 ? model.nowMs() : Number.POSITIVE_INFINITY;
+  });
+  expect(Math.max(...timesMs)).toBeLessThan(6 * timeoutMs);
+});

@@ -12,8 +12,8 @@ export interface Traits {
   readonly hasLease: boolean;
   /** A timer that reads the clock also runs during a pause. */
   readonly timer: 'ticks' | 'clock';
-  /** The roles that it reports as `candidate`, or as `follower`. */
-  readonly shows: 'all' | 'candidates' | 'leaders';
+  /** The roles that it reports as `candidate`, or as `follower`. With `votes`, only a pre-candidate looks like a follower. */
+  readonly shows: 'all' | 'candidates' | 'votes' | 'leaders';
 }
 
 interface Message extends Link {
@@ -54,6 +54,11 @@ export class VotingModel implements ElectionTools {
   /** How long a change of the links takes to return. */
   openMs = 0;
   needsHandshake = true;
+  /** A candidate that has won its pre-vote begins each further term without one, as in canonical/raft. */
+  preVotesOnce = false;
+  /** A sender notices a reset only through its next message, which is lost. */
+  losesAfterReset = false;
+  #broken: readonly Link[] = [];
   readonly #traits: Traits;
   readonly #random: Random;
   #open: readonly Link[] = [];
@@ -86,7 +91,7 @@ export class VotingModel implements ElectionTools {
     const shown = (role: Role) =>
       shows === 'all' || role === 'leader' || role === 'follower'
         ? role
-        : shows === 'leaders'
+        : shows === 'leaders' || (shows === 'votes' && role === 'pre-candidate')
           ? 'follower'
           : 'candidate';
     return new Map(this.members.map(({ name, role, term }) => [name, { role: shown(role), term }]));
@@ -95,6 +100,7 @@ export class VotingModel implements ElectionTools {
   async open(links: readonly Link[], others: 'hold' | 'reset' = 'hold'): Promise<void> {
     [this.#open, this.#isResetting] = [links, others === 'reset'];
     if (this.#isResetting && this.needsHandshake) this.#handshakes = between(['b'], ['c', 'd', 'e']);
+    if (this.#isResetting && this.losesAfterReset) this.#broken = between(['b'], ['c', 'd', 'e']);
     this.#deliver();
     await this.sleep(this.openMs);
   }
@@ -131,7 +137,7 @@ export class VotingModel implements ElectionTools {
     if (member.role === 'leader' && this.#traits.hasLease && member.term === 1 && member.ranMs > timerMinMs)
       Object.assign(member, { role: 'follower', hasLeader: false, timerMs: this.#timeout() });
     else if (member.role === 'leader') this.#lead(member);
-    else this.#campaign(member, this.#traits.hasPreVote);
+    else this.#campaign(member, this.#traits.hasPreVote && !(this.preVotesOnce && member.role === 'candidate'));
   }
 
   #deliver(): void {
@@ -155,6 +161,10 @@ export class VotingModel implements ElectionTools {
   #send({ name: from, length }: Member, to: string | null, fields: Pick<Message, 'type' | 'term' | 'isGranted'>): void {
     for (const { name } of this.members.filter((other) => other.name !== from && (to ?? other.name) === other.name)) {
       if (between([from], [name]).some((link) => hasLink(this.#handshakes, link))) continue;
+      if (hasLink(this.#broken, { from, to: name })) {
+        this.#broken = without([{ from, to: name }], this.#broken);
+        continue;
+      }
       const isVote = name === 'b' && fields.type === 'vote-response' && fields.isGranted === true;
       const dueMs = this.#nowMs + ((isVote && this.voteDelaysMs.shift()) || 0);
       this.#queue.push({ from, to: name, length, dueMs, ...fields });
