@@ -98,6 +98,8 @@ export interface RunOptions {
    * Allows concurrent runs of one Procfile or cluster: the run avoids default ports and is named by its state folder.
    */
   readonly isIsolated: boolean;
+  /** Nobody uses its clusters after the run, as in a trial of a search. */
+  readonly discardsData?: boolean;
 }
 
 /** How to reach a remote cluster, and what may be done to it. Credentials default to etcdctl's variables. */

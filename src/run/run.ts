@@ -468,10 +468,15 @@ export class Run {
     for (const signal of forwardedSignals) process.off(signal, this.#forward);
   }
 
-  /** The state folder of an isolated run ends with it, and so does a cluster that has its data there. */
+  /**
+   * The state folder of an isolated run ends with it, and so does a cluster that has its data there. With
+   * `discardsData`, only a declared data folder elsewhere is worth a repair.
+   */
   #warnOfMissingMembers(): void {
     const members = this.participants.filter(
-      ({ declared, process }) => declared !== undefined && !(this.options.isIsolated && process?.data?.isInStateDir),
+      ({ declared, process }) =>
+        declared !== undefined &&
+        !(this.options.isIsolated && (process?.data?.isInStateDir ?? this.options.discardsData)),
     );
     const names = members.map(({ name }) => name);
     for (const text of removalWarnings(stateDirOf(this.options), names, this.options.isIsolated))

@@ -40,6 +40,7 @@ async function runHeadless(request: ScenarioRequest, attempts: StartAttempts): P
   const wanted = {
     ...runOptionsOf(request.scenario, request.file, request.flags),
     realAddresses: attempts.usesRealAddresses,
+    discardsData: request.discardsData === true,
   };
   const ran = await withHeadlessRun(wanted, request.report, async (run, { folders, stateDir }) => {
     run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);

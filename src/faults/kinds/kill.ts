@@ -148,7 +148,9 @@ const common: Verb<KillCommand> & Traits<KillCommand, ProcessTools> = {
     const loses = losesUnsynced ? `, loses what it had not synced${except}` : '';
     const tears = tearsWal ? ', leaves an unfinished record in its log' : '';
     const when = before === undefined ? '' : `${aimText(before)}, `;
-    return ok(planOn(name, command, `${when}${name} is killed (SIGKILL) and stays down${loses}${tears}`));
+    // The duration of the fault follows this text.
+    const harm = loses + tears === '' ? '' : `${loses}${tears},`;
+    return ok(planOn(name, command, `${when}${name} is killed (SIGKILL)${harm} and stays down`));
   },
   admit(plan, tools, active) {
     const { target, losesUnsynced, before, isForced = false } = plan.command;

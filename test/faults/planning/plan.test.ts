@@ -196,7 +196,11 @@ describe('what a partition cuts', () => {
 
 describe('a plan', () => {
   it.each([
-    ['kill leader --tear-wal', 'kill etcd2 --tear-wal', /^etcd2 is killed .*, leaves an unfinished record in its log$/],
+    [
+      'kill leader --tear-wal',
+      'kill etcd2 --tear-wal',
+      /^etcd2 is killed .*, leaves an unfinished record in its log, and stays down$/,
+    ],
     ['disk --full leader', 'disk --full etcd2', /^the disk of etcd2 is full$/],
     ['clock --jump -1h leader', 'clock --jump -1h0m0s etcd2', /^the clock of etcd2 is 1h0m0s behind$/],
     ['clock --drift 5% leader', 'clock --drift 5% etcd2', /^the clock of etcd2 is 5% too fast$/],
