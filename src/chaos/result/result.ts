@@ -53,6 +53,8 @@ export interface ScenarioResult {
   readonly logSizes?: Readonly<Record<string, number>>;
   /** After a failure: the size of each process's log when the trial of `calls` began. */
   readonly logStarts?: Readonly<Record<string, number>>;
+  /** Present if a sequence has measured the election timeout in this run. */
+  readonly electionTimeoutMs?: number;
   /** The traced data folders. Absent if there are none. */
   readonly disks?: readonly DiskResult[];
   /** The given command-line arguments that select the cluster. */

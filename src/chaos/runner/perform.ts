@@ -131,6 +131,7 @@ class ScenarioRun {
   readonly #startMs: number;
   readonly #context: StepContext;
   readonly #steps: StepRunner;
+  readonly #members: MemberSteps;
   readonly #actions: Actions;
   readonly #crashes: Crashes;
   readonly #disks: Disks;
@@ -192,7 +193,8 @@ class ScenarioRun {
     this.#stateDir = stateDir;
     this.#actions = new Actions(request.scenario, this.#context, () => logs.sizes(), request.drive !== undefined);
     const failovers = new Failovers(request.scenario, this.#context, this.#load);
-    const members = new MemberSteps(this.#context, this.#load, request.scenario.asksDeposed);
+    const members = new MemberSteps(this.#context, this.#load, request.scenario);
+    this.#members = members;
     const progress = new ProgressCheck(request.scenario.expect.progress, this.#context, members.requests);
     this.#steps = new StepRunner(this.#context, request.progress, {
       aroundFault: this.#load.aroundFault,
@@ -468,6 +470,7 @@ class ScenarioRun {
       const loss = step.outcome === 'failed' ? this.#lossBefore(step.endMs) : null;
       return loss === null ? step : excusedByLoss(step, loss);
     });
+    const { measuredElectionMs: electionTimeoutMs } = this.#members;
     const { results: disks } = this.#disks;
     const forgetfulMembers = this.#forgetful?.names ?? [];
     const { processes } = this.#run.observer.observation();
@@ -490,6 +493,7 @@ class ScenarioRun {
       checks,
       probes: this.#probes.results,
       faults: this.#context.faults.periods,
+      ...(electionTimeoutMs !== null && { electionTimeoutMs }),
       ...(disks.length > 0 && { disks }),
       output: outcome === 'passed' ? [] : this.#output(),
       ...(outcome === 'failed' && { logSizes: this.#logs.sizes() }),

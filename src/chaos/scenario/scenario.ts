@@ -35,6 +35,8 @@ export interface Scenario {
   readonly listsFileCalls?: true;
   /** Absent if a step repeats its requests to a deposed leader until its timeout. */
   readonly asksDeposed?: false;
+  /** Absent if the first sequence has to measure it. */
+  readonly electionTimeoutMs?: number;
   readonly policy: WarningPolicy;
   readonly explore: ExplorePlan;
   readonly cluster: ClusterPlan;

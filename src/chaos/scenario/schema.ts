@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { parseAcceptedCode, qualifierCodes } from '../../base/qualifier.ts';
 import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
 import { releaseNames } from '../../etcd/releases.ts';
+import { delayMaxMs } from '../../faults/model/words.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
 import { isPattern } from '../../supervisor/config/clusters.ts';
 import { duration, durationMaxMs, durationMs } from '../../supervisor/config/value-schemas.ts';
@@ -563,6 +564,13 @@ export const scenarioSchema = z
         .describe(
           'false: awaited writes and reads end as soon as a former leader refuses them while another member leads a higher term',
         ),
+      electionTimeout: duration(
+        'The election timeout for sequences and elect. It is measured after a miss (default: measured first)',
+      )
+        .refine((value) => durationMs(value) >= timingMinMs && durationMs(value) <= delayMaxMs, {
+          error: 'expected a duration from 10ms to 1m',
+        })
+        .optional(),
       failOnWarnings: z
         .boolean({ error: flagError })
         .optional()

@@ -30,6 +30,10 @@ export interface Script {
   readonly demandsNoProgress?: boolean;
   /** False adds `askDeposed: false`, so that a try ends as soon as its leader has been replaced. */
   readonly asksDeposed?: false;
+  /** Used unless the file has `electionTimeout`. It varies between searches, as does `perSecond`. */
+  readonly electionTimeoutMs?: number;
+  /** The rate of a workload. Used unless the file has `load.rate`. */
+  readonly perSecond?: number;
   /** Each key is used unless the `expect` of the file has it. */
   readonly expect?: Readonly<Record<string, string>>;
   /** Replaces the consistency that a workload is judged by. */

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { parse } from 'yaml';
+import { parseDocument } from 'yaml';
 import { crc32 } from '../../base/crc32.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { scenarioProblems } from '../runner/lint/lint.ts';
@@ -20,7 +20,16 @@ interface Saved extends ScenarioFile {
 }
 
 /** The keys that may differ between two searches of the same file, also by different releases. */
-const incidentalKeys = ['seed', 'rounds', 'cwd', 'awaitCalls', 'awaitEtcd', 'passwordsFrom', 'askDeposed'];
+const incidentalKeys = [
+  'seed',
+  'rounds',
+  'cwd',
+  'awaitCalls',
+  'awaitEtcd',
+  'passwordsFrom',
+  'askDeposed',
+  'electionTimeout',
+];
 
 export class SavedFindings {
   readonly #subject: Subject;
@@ -102,6 +111,9 @@ function hasComment({ text }: Saved, line: string): boolean {
 
 /** `text` must be a valid scenario. */
 function contentsOf(text: string): Contents {
-  const entries = Object.entries(parse(text, { schema: 'failsafe' }) ?? {});
+  const document = parseDocument(text, { schema: 'failsafe' });
+  // The rate of a sequence follows from the measured election timeout.
+  if (document.hasIn(['load', 'rate'])) document.deleteIn(['load', 'rate']);
+  const entries = Object.entries(document.toJS() ?? {});
   return Object.fromEntries(entries.filter(([key]) => !incidentalKeys.includes(key)));
 }

@@ -127,6 +127,8 @@ export function scenarioText(
     setup = [],
     listsFileCalls,
     asksDeposed,
+    electionTimeoutMs,
+    perSecond,
     hasRaces,
     seed,
     cwd,
@@ -160,6 +162,10 @@ export function scenarioText(
     document.setIn(['cluster', 'realAddresses'], String(realAddresses));
   if (listsFileCalls) document.set('fileCalls', 'true');
   if (asksDeposed === false) document.set('askDeposed', 'false');
+  if (electionTimeoutMs !== undefined && !document.has('electionTimeout'))
+    document.set('electionTimeout', formatMs(electionTimeoutMs));
+  if (perSecond !== undefined && scenario.load.type === 'workload' && !document.hasIn(['load', 'rate']))
+    document.setIn(['load', 'rate'], `${perSecond}/s`);
   if (consistency !== undefined && consistency !== consistencyOf(scenario)) {
     document.setIn(['expect', 'consistency'], consistency);
     document.deleteIn(['expect', 'linearizable']);

@@ -14,10 +14,14 @@ export interface FailoverSample {
   readonly isOfEtcd: boolean;
 }
 
-/** A failover up to this time is not worth another sample. etcd's default timer alone takes 1 to 2 s. */
-const trustedMaxMs = { etcd: 2_500, other: 1_000 } as const;
+/** A failover up to this time is not slow. etcd's default timer alone takes 1 to 2 s. */
+const quickMaxMs = { etcd: 2_500, other: 1_000 } as const;
 /** Raft's timers are random between one timeout and two, so two samples may differ by this factor. */
 const timerSpread = 2;
+
+export function isSlowFailover(ms: number, isOfEtcd: boolean): boolean {
+  return ms > quickMaxMs[isOfEtcd ? 'etcd' : 'other'];
+}
 
 /**
  * A sequence takes the time of a failover as the election timeout. It has no default. Returns null if another sample is
@@ -29,7 +33,7 @@ export function timeoutFromFailovers(samples: readonly FailoverSample[]): number
   if (first === undefined) return null;
   const timeout = (failoverMs: number): number => Math.max(timeoutMinMs, Math.round(failoverMs));
   if (second === undefined) {
-    const isTrusted = first.terms <= 1 && first.tookMs <= trustedMaxMs[first.isOfEtcd ? 'etcd' : 'other'];
+    const isTrusted = first.terms <= 1 && !isSlowFailover(first.tookMs, first.isOfEtcd);
     return isTrusted ? timeout(first.tookMs) : null;
   }
   if (third !== undefined) return timeout(typicalFailoverMs(samples.map(({ tookMs }) => tookMs)));

@@ -196,6 +196,7 @@ export const settings = {
     'fair',
     'fileCalls',
     'askDeposed',
+    'electionTimeout',
     'explore',
     'cluster',
     'actions',

@@ -30,3 +30,16 @@ it('does not replay a saved finding whose fault has become impossible', async ()
   await new SavedFindings(folder, subject, { run }).replay(failure, phase);
   expect(run.mock.calls.map(([{ steps }]) => steps)).toEqual([[{ fault: 'restart app' }]]);
 });
+
+it('recognizes a saved finding with another election timeout and rate', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const text = 'load: { workload: register, client: x }';
+  const flags = { etcd: null, members: null, procfile: null, formation: null };
+  const subject = { file: join(folder, 'kv.yaml'), text, scenario: scenarioOf(text), flags };
+  const [file, steps] = [join(folder, 'found.yaml'), [{ fault: 'elect follower' }]];
+  writeFileSync(file, scenarioText(subject, { steps, seed: 1, cwd: '.', electionTimeoutMs: 2_000, perSecond: 25 }));
+  const saved = new SavedFindings(folder, subject, { run: async () => null });
+  expect(saved.fileWith({ steps })).toBe(file);
+  expect(saved.fileWith({ steps, electionTimeoutMs: 2_500, perSecond: 20 })).toBe(file);
+});

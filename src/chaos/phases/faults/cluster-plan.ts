@@ -16,6 +16,7 @@ import type { ExclusionsOf, FaultChoice } from './choices.ts';
 import { clusterFaults, clusterTrials } from './cluster-trials.ts';
 import { type ElectionSequence, faultsIn, type Move, sequencesIn } from './move.ts';
 import { comesEarly, type Place, rankOf } from './order.ts';
+import { type Pace, paceOf } from './pace.ts';
 import { planEnding, planSequences } from './sequences.ts';
 import { stormOf, stormParts } from './storm.ts';
 import { variationSeeds } from './variations.ts';
@@ -32,7 +33,9 @@ export class ClusterPlan {
   /** By cluster. */
   readonly #gaps = new Map<string, readonly string[]>();
   readonly #failoversMs = new Map<string, readonly number[]>();
-  readonly #rafts = new Set<string>();
+  readonly #rafts = new Map<string, TestedCluster>();
+  /** Sequences steer only one Raft. */
+  readonly #timeoutsMs: number[] = [];
   readonly #proposed = new Set<string>();
   /** The sentences about faults after which nobody took over, by their steps. */
   readonly #unreplaced = new Map<string, string>();
@@ -57,7 +60,7 @@ export class ClusterPlan {
       const ofStops = await this.#exclusionsOf(faults.filter((fault) => !choices.includes(fault)));
       const { trials, gaps } = clusterTrials(this.#scenario, cluster, faults, new Map([...exclusions, ...ofStops]));
       this.#gaps.set(name, gaps);
-      if (isRaft(cluster.members)) this.#rafts.add(name);
+      if (isRaft(cluster.members)) this.#rafts.set(name, cluster);
       const rank = rankOf(isCalled ? 'essential for a called cluster' : 'essential for a cluster');
       for (const { essential, fault } of trials.filter((trial) => this.#isNew(trial.essential)))
         proposals.push({ trial: [fault], kind: 'single', rank, essential, shardKey: `cluster ${name}` });
@@ -83,7 +86,7 @@ export class ClusterPlan {
       this.#sequences,
       subject,
       this.#exclusionsOf,
-      this.#failoverOf(cluster),
+      () => this.paceOf(cluster.name)?.electionTimeoutMs ?? this.#failoverOf(cluster)(),
     );
     this.#sequenceGaps.push(...gaps);
     this.#sequenceCaveats.push(...caveats);
@@ -135,8 +138,19 @@ export class ClusterPlan {
     return () => typicalFailoverMs(this.#failoversMs.get(name));
   }
 
+  /** Returns null while the election timeout of this Raft is unknown. */
+  paceOf(cluster: string): Pace | null {
+    return paceOf({
+      givenMs: this.#scenario.electionTimeoutMs,
+      timeoutsMs: this.#timeoutsMs,
+      failoversMs: this.#failoversMs.get(cluster) ?? [],
+      isOfEtcd: this.#rafts.get(cluster)?.members.some(isEtcd) === true,
+    });
+  }
+
   /** Only the first run with failovers counts, so that a storm is repeated with the same steps. */
-  observe({ steps }: Pick<ScenarioResult, 'steps'>): void {
+  observe({ steps, electionTimeoutMs }: Pick<ScenarioResult, 'steps' | 'electionTimeoutMs'>): void {
+    if (electionTimeoutMs !== undefined) this.#timeoutsMs.push(electionTimeoutMs);
     for (const step of steps.filter(({ isPartial }) => isPartial)) {
       const { consequence, cause } = shortfallOf(step);
       this.#shortfalls.set(consequence, `${consequence}: ${cause}`);
@@ -176,7 +190,7 @@ export class ClusterPlan {
     );
     // Without `hold`, a fault lasts until `expect.failover` fails, unless the user has turned that off.
     const isHoldShort = this.#scenario.explore.holdMs !== null;
-    const unproven = [...this.#rafts].filter(
+    const unproven = [...this.#rafts.keys()].filter(
       (name) =>
         isHoldShort &&
         !this.#failoversMs.has(name) &&

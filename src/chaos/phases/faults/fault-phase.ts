@@ -31,6 +31,7 @@ import { injectedIn } from './injected.ts';
 import { type EssentialTrial, faultsIn, type Move, sequencesIn, singleFault, type Trial } from './move.ts';
 import { operationsOf } from './operations.ts';
 import { comesEarly, type Place, placeOf, rankOf } from './order.ts';
+import { scaledPerSecond } from './pace.ts';
 import { combinationOf, planOf } from './plan.ts';
 import { faultShrinking } from './shrinking.ts';
 import { lostDependency, rolesOf } from './singles.ts';
@@ -331,6 +332,7 @@ export class FaultPhase implements BatchPhase<Move> {
   }
 
   mostlyWaits(entry: FaultEntry): boolean {
+    if (sequencesIn(entry.trial).some(({ cluster }) => this.#clusters.paceOf(cluster)?.isSlow)) return true;
     const place = placeOf(entry);
     return place === 'routine operations' || place === 'restore' || place === 'rotation of certificates';
   }
@@ -360,11 +362,18 @@ export class FaultPhase implements BatchPhase<Move> {
   scriptOf(trial: Trial): Script {
     const { scenario } = this.#options;
     const [sequence] = sequencesIn(trial);
+    const [pace] = trial.flatMap((move) =>
+      move.type === 'sequence' || (move.type === 'storm' && move.ending)
+        ? (this.#clusters.paceOf(move.cluster) ?? [])
+        : [],
+    );
     const isIdle = trial.length === 0 && scenario.load.type === 'workload';
     return {
       steps: [...(isIdle ? [{ wait: formatMs(idleRunMs(scenario)) }] : []), ...stepsOf(trial)],
       ...(trial.some(({ type }) => type !== 'fault') && { demandsNoProgress: true, asksDeposed: false }),
       ...(trial.some((move) => move.type !== 'fault' && !move.isCalled) && { settleMs: 0 }),
+      ...(pace && { electionTimeoutMs: pace.electionTimeoutMs }),
+      ...(sequence && pace?.isSlow && { perSecond: scaledPerSecond(pace) }),
       ...(sequence && { expect: sequence.file.expect }),
       ...(sequence?.seed !== undefined && { seed: sequence.seed }),
     };

@@ -52,7 +52,7 @@ interface RaftMove {
   readonly isCalled: boolean;
   /** Absent unless each member's copy is read after it. */
   readonly ending?: Ending | undefined;
-  /** Returns how long the cluster takes to replace its leader. Must not change once the move has begun. */
+  /** Returns how long the cluster takes to replace its leader. Must not change once a storm has begun. */
   failoverMs(): number;
 }
 

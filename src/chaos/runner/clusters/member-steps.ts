@@ -28,6 +28,12 @@ export type MemberAction = Extract<Action, { type: 'names' | 'state' | 'writes' 
 type Hears = Extract<MemberState, { type: 'hears' }>;
 type MemberContext = Pick<StepContext, 'run' | 'clock' | 'interrupted' | 'lostMembers'>;
 
+/** The scenario's keys `askDeposed` and `electionTimeout`. */
+interface MemberOptions {
+  readonly asksDeposed?: boolean;
+  readonly electionTimeoutMs?: number;
+}
+
 /** What a wait compares with. */
 interface Start {
   readonly standings: MemberReports;
@@ -35,24 +41,31 @@ interface Start {
   readonly traffic: ReadonlyMap<string, number>;
 }
 
-const pollMs = 10;
+const pollMinMs = 10;
+/** With `electionTimeout`, slow members are polled only this often in each election timeout. */
+const pollsPerTimeout = 100;
 const askTimeoutMs = 300;
 
 export class MemberSteps {
   /** The election timeout, once a sequence has measured it. */
-  electionMs: number | null = null;
+  measuredElectionMs: number | null = null;
   readonly requests: MemberRequests;
   readonly #context: MemberContext;
   readonly #installs: Installs;
   #names: Names = new Map();
   #assignments = 0;
+  readonly #givenElectionMs: number | null;
   /** For each wait that has not begun: the start of the step before it. */
   readonly #before = new WeakMap<MemberState, Start>();
   /** The leaders of each term that a step has reported. */
   readonly #told = new Map<number, Set<string>>();
 
-  /** `asksDeposed` is the scenario's key `askDeposed`. */
-  constructor(context: MemberContext, client: MemberClient, asksDeposed = true) {
+  constructor(
+    context: MemberContext,
+    client: MemberClient,
+    { asksDeposed = true, electionTimeoutMs }: MemberOptions = {},
+  ) {
+    this.#givenElectionMs = electionTimeoutMs ?? null;
     this.#context = context;
     this.#installs = new Installs(context.run);
     this.requests = new MemberRequests(context, client, {
@@ -61,6 +74,11 @@ export class MemberSteps {
       memberOf: async (name) =>
         name === 'leader' && !this.#names.has(name) ? newestLeader(await this.standings()) : this.#membersOf(name)[0],
     });
+  }
+
+  /** The election timeout: the measured one, or else that of the scenario. */
+  get electionMs(): number | null {
+    return this.measuredElectionMs ?? this.#givenElectionMs;
   }
 
   /** The voting members. Lint has made sure that there is a Raft. */
@@ -165,6 +183,7 @@ export class MemberSteps {
     unmetIn: (standings: MemberReports) => Promise<Unmet | null>,
   ): Promise<Result<void, string>> {
     const { clock, interrupted } = this.#context;
+    const pollMs = Math.max(pollMinMs, (this.#givenElectionMs === null ? 0 : (this.electionMs ?? 0)) / pollsPerTimeout);
     for (const endMs = clock.monotonicMs() + withinMs; ; await pause(pollMs, interrupted, clock)) {
       const isLate = clock.monotonicMs() >= endMs;
       const unmet = await unmetIn(await this.standings());

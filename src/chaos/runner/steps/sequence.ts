@@ -19,7 +19,10 @@ import type { ProgressCheck } from './progress-check.ts';
 
 export interface SequenceTools {
   readonly context: Pick<StepContext, 'run' | 'clock' | 'faults' | 'interrupted' | 'until'>;
-  readonly members: Pick<MemberSteps, 'electionMs' | 'members' | 'standings' | 'until' | 'untilConnected' | 'requests'>;
+  readonly members: Pick<
+    MemberSteps,
+    'electionMs' | 'measuredElectionMs' | 'members' | 'standings' | 'until' | 'untilConnected' | 'requests'
+  >;
   readonly around: AroundSequence;
   readonly progress: Pick<ProgressCheck, 'examine' | 'watch'>;
   /** Returns a function that says why the members have not caught up, or null. */
@@ -101,7 +104,9 @@ async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Re
   const { members } = tools;
   const unrecovered = await untilRecovered(tools, triedMs);
   if (unrecovered !== null) return err(unrecovered);
-  const electionMs = members.electionMs === null ? await measureTimeout(tools) : ok(members.electionMs);
+  // A wrong `electionTimeout` may have caused the miss.
+  const knownMs = triedMs === null ? members.electionMs : members.measuredElectionMs;
+  const electionMs = knownMs === null ? await measureTimeout(tools) : ok(knownMs);
   if (!electionMs.ok) return electionMs;
   await rest(tools, electionMs.value);
   return electionMs;
@@ -115,7 +120,7 @@ async function measureTimeout(tools: SequenceTools): Promise<Result<number, Miss
     if (!sample.ok) return err({ detail: sample.error });
     samples.push(sample.value);
     const electionMs = timeoutFromFailovers(samples);
-    tools.members.electionMs = electionMs;
+    tools.members.measuredElectionMs = electionMs;
     const unrecovered = await untilRecovered(tools, null);
     if (unrecovered !== null) {
       // No step shows that partition.

@@ -510,3 +510,31 @@ it('sequenceStory shortens 11 observations to the last 8, without repetitions', 
   const steps = [...'abcdefghiij'].map((observed, startMs) => ({ try: 1, startMs, observed })) as StepResult[];
   expect(sequenceStory(steps, {})).toBe('…, c, d, e, f, g, h, i, j');
 });
+
+describe('the pace of a sequence', () => {
+  const failover = (electionMs: number) => ({ steps: [{ failover: { cluster: 'kv', electionMs } }] });
+  const measured = (electionTimeoutMs: number) => ({ electionTimeoutMs });
+  const withRate = 'load: { workload: register, client: x, rate: 70 }';
+
+  it.each([
+    ['no measurement', workload, [], [undefined, 100, false]],
+    ['a quick failover', workload, [failover(30)], [undefined, 100, false]],
+    ['a slow failover', workload, [failover(5_000.4)], [5_000, 15, true]],
+    ['a short timeout', workload, [failover(5_000), measured(400)], [400, 100, false]],
+    ['further measurements', workload, [400, 2_000, 2_200].map(measured), [2_000, 25, true]],
+    ["the user's rate", withRate, [measured(2_000)], [2_000, 70, true]],
+    ["the user's timeout", `${workload}\nelectionTimeout: 2s`, [], [2_000, 25, true]],
+  ])('follows %s', async (_, text, results, expected) => {
+    const { phase, steered } = await planned(raft, text);
+    const entry = steered[0] ?? expect.unreachable();
+    for (const result of results) phase.observe({ result: { steps: [], checks: [], ...result } } as unknown as Ran);
+    const flags = { etcd: null, members: null, procfile: null, formation: null };
+    const subject = { file: 's.yaml', text, scenario: scenarioOf(text), flags };
+    const { electionTimeoutMs, load } = scenarioOf(
+      scenarioText(subject, { ...phase.scriptOf(entry.trial), seed: 1, cwd: '.' }),
+    );
+    expect([electionTimeoutMs, load.type === 'workload' && load.plan.perSecond, phase.mostlyWaits(entry)]).toEqual(
+      expected,
+    );
+  });
+});

@@ -32,6 +32,7 @@ interface Behaviour {
   /** The first request deposes its member: `c` then leads a higher term. */
   readonly deposes?: boolean;
   readonly asksDeposed?: boolean;
+  readonly electionTimeoutMs?: number;
   /** The writes use so many clients, and get no response, except for the first `refusals`. */
   readonly burst?: { readonly clients: number; readonly refusals?: number };
   /** How many waits for a recovery succeed. The default is all. */
@@ -124,7 +125,7 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
     },
     restUntil() {},
   };
-  const members = new MemberSteps(context, client, behaviour.asksDeposed);
+  const members = new MemberSteps(context, client, behaviour);
   const waiting =
     (text: string) =>
     <T>(run: () => Promise<T>) => {
@@ -367,4 +368,13 @@ it.each([
   const { results } = await play('{ names: { x: follower } }, { wait: x is leader, within: 1m }', { interruptedMs });
   expect(results.map(({ action, outcome }) => [action, outcome])).toEqual(expected);
   expect(results.at(-1)?.detail).toBe('the run ended during this step');
+});
+
+it.each([
+  [[true], 0, 'try 1, with an election timeout of 2 s'],
+  [[false, false, true], 1, 'try 3, with an election timeout of 4'],
+])('with electionTimeout and the victories %j, measures %i failovers', async (victories, cuts, text) => {
+  const { log, results } = await play(elect, { victories, electionTimeoutMs: 2_000 });
+  expect(log.filter((words) => words.startsWith('partition'))).toHaveLength(cuts);
+  expect(results.at(-1)?.detail).toContain(text);
 });
