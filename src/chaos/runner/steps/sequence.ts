@@ -19,9 +19,12 @@ import type { ProgressCheck } from './progress-check.ts';
 
 export interface SequenceTools {
   readonly context: Pick<StepContext, 'run' | 'clock' | 'faults' | 'interrupted' | 'until'>;
-  readonly members: Pick<MemberSteps, 'electionMs' | 'members' | 'standings' | 'until' | 'untilConnected' | 'requests'>;
+  readonly members: Pick<
+    MemberSteps,
+    'electionMs' | 'measuredElectionMs' | 'members' | 'standings' | 'until' | 'untilConnected' | 'requests'
+  >;
   readonly around: AroundSequence;
-  readonly progress: Pick<ProgressCheck, 'examine'>;
+  readonly progress: Pick<ProgressCheck, 'examine' | 'watch'>;
   /** Returns a function that says why the members have not caught up, or null. */
   caughtUp(): (now: Observation) => string | null;
   /** Carries out the steps of one try. Resolves to the step that has not reached its state, or to null. */
@@ -101,7 +104,9 @@ async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Re
   const { members } = tools;
   const unrecovered = await untilRecovered(tools, triedMs);
   if (unrecovered !== null) return err(unrecovered);
-  const electionMs = members.electionMs === null ? await measureTimeout(tools) : ok(members.electionMs);
+  // A wrong `electionTimeout` may have caused the miss.
+  const knownMs = triedMs === null ? members.electionMs : members.measuredElectionMs;
+  const electionMs = knownMs === null ? await measureTimeout(tools) : ok(knownMs);
   if (!electionMs.ok) return electionMs;
   await rest(tools, electionMs.value);
   return electionMs;
@@ -115,7 +120,7 @@ async function measureTimeout(tools: SequenceTools): Promise<Result<number, Miss
     if (!sample.ok) return err({ detail: sample.error });
     samples.push(sample.value);
     const electionMs = timeoutFromFailovers(samples);
-    tools.members.electionMs = electionMs;
+    tools.members.measuredElectionMs = electionMs;
     const unrecovered = await untilRecovered(tools, null);
     if (unrecovered !== null) {
       // No step shows that partition.
@@ -133,8 +138,16 @@ async function untilRecovered(tools: SequenceTools, triedMs: number | null): Pro
   const { context, members } = tools;
   const nowMs = context.clock.monotonicMs();
   const waitedMs = triedMs === null ? 0 : Math.max(0, nowMs - lastHealMs(context.faults.periods, triedMs));
-  const recovered = await context.until(Math.max(recoveryMinMs, recoveryTimeoutMs - waitedMs), tools.caughtUp());
-  if (recovered.ok || (await tools.progress.examine().finally(() => members.requests.end())) === 'working') return null;
+  const withinMs = Math.max(recoveryMinMs, recoveryTimeoutMs - waitedMs);
+  const recovering = context.until(withinMs, tools.caughtUp());
+  const examined = await tools.progress.watch(
+    recovering.then(({ ok }) => ok),
+    withinMs,
+    members.electionMs,
+  );
+  await members.requests.end();
+  const recovered = await recovering;
+  if (recovered.ok || examined === 'working') return null;
   return { detail: recovered.error, until: 'caught-up' };
 }
 
