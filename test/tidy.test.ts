@@ -318,11 +318,21 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/chaos/runner/test-judge.ts',
     'src/library/api.ts',
     'src/library/host-protocol.ts',
+    'src/library/summary-recorder.ts',
     'src/run',
     'src/supervisor',
     'src/base/files/piped-files.ts',
     'src/base',
   ],
+  // These two run in the host.
+  'src/library/summary-recorder.ts': [
+    'src/chaos/runner/logs',
+    'src/library/summary.ts',
+    'src/run',
+    'src/supervisor',
+    'src/base',
+  ],
+  'src/library/summary.ts': ['src/chaos/result/result.ts', 'src/chaos/runner/logs', 'src/supervisor', 'src/base'],
   'src/cli/export/snapshot.ts': ['src/server/restore/restore.ts', 'src/base'],
   'src/cli': [
     'src/library',

@@ -3,11 +3,11 @@
 import { isEtcd } from '../../supervisor/participant.ts';
 import { responseText } from '../evidence/causes.ts';
 import { type FailureStory, failureStory } from '../evidence/failure-story.ts';
-import { type FailedLog, logExcerpts } from '../evidence/log-excerpts.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { cutLines } from '../result/disk-result.ts';
 import { type ProcessOutput, type ScenarioResult, sinceStart } from '../result/result.ts';
 import type { Ran } from './lab.ts';
+import { type FailedLog, logExcerpts } from './log-excerpts.ts';
 import type { Symptom } from './symptom.ts';
 
 export interface Explanation {

@@ -169,6 +169,8 @@ class Variants {
   }
 
   #keyOf(trial: Trial): string {
-    return JSON.stringify(this.#repeater.phase.scriptOf(trial));
+    // The measured election timeout, and with it the load, may change between two repetitions.
+    const script = this.#repeater.phase.scriptOf(trial);
+    return JSON.stringify({ ...script, electionTimeoutMs: undefined, perSecond: undefined });
   }
 }

@@ -13,6 +13,7 @@ import { LiveDriver } from './live-driver.ts';
 import type { Phase } from './phase.ts';
 import { withLaterRun } from './reach.ts';
 import { checkSideBySide, type JobLimit, type SideBySide } from './side-by-side.ts';
+import { crowdedText } from './time-advice.ts';
 import { addRun, noTotals } from './totals.ts';
 import { type Verdict, verdictOf } from './verdict.ts';
 
@@ -57,6 +58,7 @@ export class SearchEngine {
   #totals = noTotals;
   #active: Driver | undefined;
   #isPlanned = false;
+  #hasAdvisedOnTime = false;
   #consistency: Consistency = 'linearizable';
   /** Undefined until the first job that could run beside another. */
   #sideBySide: SideBySide | undefined;
@@ -170,6 +172,7 @@ export class SearchEngine {
       ...job,
       run: (share) => {
         this.#active = driver;
+        this.#adviseOnTime();
         return job.run(share);
       },
     };
@@ -218,6 +221,15 @@ export class SearchEngine {
     listener.planned();
   }
 
+  #adviseOnTime(): void {
+    const { testsOnlyRaft, deadline, jobLimit, listener } = this.#options;
+    if (!testsOnlyRaft || this.#hasAdvisedOnTime) return;
+    const text = crowdedText(this.#drivers, deadline, jobLimit?.capacity ?? 1);
+    if (text === null) return;
+    this.#hasAdvisedOnTime = true;
+    listener.note(text);
+  }
+
   #weaken({ symptoms }: Ran): void {
     const [weaker] = symptoms.flatMap(({ stillHolds }) => stillHolds ?? []);
     if (weaker === undefined || consistencies.indexOf(weaker) <= consistencies.indexOf(this.#consistency)) return;
@@ -236,6 +248,7 @@ export class SearchEngine {
     if (this.topology !== known) this.#options.listener.learned(this.topology);
     if (this.topology.calls.length > known.calls.length || this.topology.etcdUses !== known.etcdUses)
       await this.#planBatches();
+    this.#adviseOnTime();
     return ran;
   }
 }

@@ -30,7 +30,7 @@ export interface Symptom
   readonly says: string;
   /** Equal for two runs that fail in the same way. */
   readonly key: string;
-  /** Tells bugs with the same key apart: the start of a forbidden line, or whether a probe timed out. */
+  /** Tells bugs with the same key apart: the start of a forbidden line, what a recovery lacks, or whether a probe timed out. */
   readonly manner: string;
   readonly detail: string;
   /** The process that has crashed, if any. */
@@ -86,6 +86,7 @@ function symptomOf(
     race,
     stillHolds,
     line = '',
+    lacks = '',
   } = result;
   const name = result.subject ?? 'app';
   const isAboutSafety = code !== null && concernOf({ kind, subject: name, code }) === 'safety';
@@ -115,7 +116,9 @@ function symptomOf(
     return { ...symptom('promise', check, `${raceTitles[race.code]} when`, `${check} ${race.targets[0]}`), race };
   if (writes !== undefined)
     return { ...symptom('promise', check, `${writes.title} when`, `${check} ${comparisonKey(writes)}`), writes };
-  if (kind === 'recovery') return symptom('recovery', check, 'the processes do not recover after');
+  if (kind === 'recovery')
+    return { ...symptom('recovery', check, 'the processes do not recover after'), manner: lacks };
+  if (kind === 'progress') return symptom('promise', check, `the check "${check}" fails when`, `${check} ${lacks}`);
   if (kind === 'action') return symptom('promise', check, `the check "${check}" fails when`, `${check} ${code}`);
   if (kind !== 'probe') return symptom('promise', check, `the check "${check}" fails when`);
   if (code === 'wrong-answer') return symptom('promise', name, `${name} gets a wrong answer when`);

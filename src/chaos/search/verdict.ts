@@ -17,6 +17,7 @@ import type { FindingRecord } from './finding-list.ts';
 import { type Essential, hasRun, isTried, isUnchecked } from './ledger.ts';
 import { type Exploration, type Finding, qualifierFields, sequencesText, type TrialResult } from './result.ts';
 import type { Shard } from './selection.ts';
+import { adviceText, enoughMsOf, lateSequencesText } from './time-advice.ts';
 import type { Totals } from './totals.ts';
 
 export type Verdict = Totals &
@@ -56,8 +57,6 @@ export const notReached = 'the search ended first';
 /** The detail of a trial whose stack has ended before its last checks. */
 export const notChecked = 'survived, but not checked for late damage';
 const namesMax = 3;
-/** Allows for a busier machine, and for the stacks that a change of phase costs. */
-const safetyFactor = 2;
 
 export function verdictOf({
   drivers,
@@ -97,9 +96,7 @@ export function verdictOf({
   const futile = findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText);
   const late = drivers.flatMap((driver) => driver.important ?? []);
   const advice = enoughMs === undefined ? [] : [adviceText(enoughMs, late.length > 0)];
-  const lateText = () =>
-    `${counted(late.length, 'election sequence')} did not run for lack of time: --for ${forText(enoughMsOf(drivers, deadline, true))} should run each once`;
-  const lateLines = late.length > 0 && problems.length === 0 ? [lateText()] : [];
+  const lateLines = late.length > 0 && problems.length === 0 ? [lateSequencesText(drivers, deadline)] : [];
   const unreachedText = [`essential, but without a verdict: ${firstOf(unreached, namesMax)}`, ...advice].join(': ');
   const ofEssentials = [...(unreached.length === 0 ? [] : [unreachedText]), ...futile];
   const objections = [...blockers, ...ofEssentials];
@@ -170,26 +167,6 @@ function preventingTexts(qualifiers: readonly Qualifier[], policy: WarningPolicy
 
 function isWaiting({ entries }: Essential): boolean {
   return entries.some(({ state }) => state === 'waiting' || state === 'running');
-}
-
-function enoughMsOf(drivers: readonly Driver[], deadline: Deadline, withImportant = false): number {
-  const neededMs = drivers.reduce(
-    (sum, driver) =>
-      sum + driver.neededMs() + (withImportant && driver.important ? driver.neededMs(driver.important) : 0),
-    0,
-  );
-  const ms = Math.max(deadline.elapsedMs(), deadline.forMs) + safetyFactor * neededMs;
-  const unitMs = ms > 60_000 ? 60_000 : 10_000;
-  return Math.ceil(ms / unitMs) * unitMs;
-}
-
-/** `hasSecondAdvice`: another line names the longer time that the election sequences need. */
-function adviceText(enoughMs: number, hasSecondAdvice: boolean): string {
-  return `--for ${forText(enoughMs)} should be enough${hasSecondAdvice ? ' for the essential trials' : ''}`;
-}
-
-function forText(ms: number): string {
-  return ms < 60_000 ? `${ms / 1_000}s` : `${ms / 60_000}m`;
 }
 
 function futileText({ name, entries }: Essential): string {

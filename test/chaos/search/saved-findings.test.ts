@@ -39,7 +39,7 @@ it('recognizes a saved finding with another election timeout and rate', () => {
   const subject = { file: join(folder, 'kv.yaml'), text, scenario: scenarioOf(text), flags };
   const [file, steps] = [join(folder, 'found.yaml'), [{ fault: 'elect follower' }]];
   writeFileSync(file, scenarioText(subject, { steps, seed: 1, cwd: '.', electionTimeoutMs: 2_000, perSecond: 25 }));
-  const saved = new SavedFindings(folder, subject, { run: async () => null });
+  const saved = new SavedFindings(folder, subject);
   expect(saved.fileWith({ steps })).toBe(file);
   expect(saved.fileWith({ steps, electionTimeoutMs: 2_500, perSecond: 20 })).toBe(file);
 });

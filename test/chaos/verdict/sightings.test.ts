@@ -117,3 +117,28 @@ it('a finding names the other trials that it stands for', async () => {
   expect(search.findings).toMatchObject([{ faults: 'sequence deposed', otherTrials: ['sequence second-vote'] }]);
   expect(closingLines(search)[1]).toBe('  also seen with "sequence second-vote"');
 });
+
+it.each(['progress', 'recovery'] as const)(
+  'failures of %s that lack different things are two findings',
+  async (kind) => {
+    const lagging = failing(deposed, { ...stuck, kind, lacks: 'catch-up' });
+    const { findings } = await simulateRaftSearch(
+      together(lagging, failing(secondVote, { ...stuck, kind, lacks: 'leader' })),
+    );
+    expect(findings.map(({ faults }) => faults)).toEqual(['sequence deposed', 'sequence second-vote']);
+  },
+);
+
+it('repetitions count for their trial, although each has measured another election timeout', async () => {
+  const { findings } = await simulateRaftSearch(failing(deposed, lostWrite), { measuresTimeouts: true });
+  expect(findings).toMatchObject([{ runs: 3, failures: 3 }]);
+});
+
+it('a search says at once, and only once, that its sequences cannot fit', async () => {
+  const advice = async (forMs: number) =>
+    (await simulateRaftSearch(() => [], { forMs })).lines.filter(({ text }) => text.includes('will not fit'));
+  expect(await advice(90_000)).toEqual([
+    { text: expect.stringMatching(/shorten the election timeout.*--for \d+m/), atMs: 250 },
+  ]);
+  expect(await advice(600_000)).toEqual([]);
+});

@@ -39,6 +39,8 @@ interface Options {
   /** Replaces the fixed time of the steps. */
   readonly durationMsOf?: (script: Script) => number;
   readonly findingsMax?: number;
+  /** Each run reports a longer election timeout than the last. */
+  readonly measuresTimeouts?: boolean;
   /** If present, the search also has an application, with these phases. */
   readonly earlier?: readonly Phase[];
   /** A survey plans these phases. */
@@ -93,7 +95,8 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
       step['wait'] === 'recovered' ? { until: 'recovered', outcome: 'passed', endMs: toMs } : [],
     );
     const outcome = checks.length > 0 ? 'failed' : 'passed';
-    const result = { outcome, steps, checks, faults, topology, durationMs } as unknown as ScenarioResult;
+    const measured = options.measuresTimeouts && { electionTimeoutMs: 300 + 10 * number };
+    const result = { outcome, steps, checks, faults, topology, durationMs, ...measured } as unknown as ScenarioResult;
     const ran = { result, symptoms: symptomsOf(result), consistency, logs: [], evidence: null };
     violations.record(ran, purpose);
     return ran;

@@ -27,7 +27,7 @@ import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { isMember, type MemberFacts, type Observation } from '../../../supervisor/observe/model.ts';
 import { canLead, electorateAmong } from '../../../supervisor/participant.ts';
-import type { CheckCode, CheckReport } from '../../result/result.ts';
+import type { CheckReport } from '../../result/result.ts';
 import { newestLeader, standingsText } from '../../scenario/member-state.ts';
 import type { ProgressLimits } from '../../scenario/scenario.ts';
 import { steerableRaft } from '../../tested-clusters.ts';
@@ -143,7 +143,7 @@ export class ProgressCheck implements Check {
         const leaderlessMs = runningSince(leaderSeenMs);
         const mustElect = electionMs !== null && !majority.hasWitness;
         if (mustElect && leaderlessMs >= electionMs)
-          return this.#fail('no-leader', noLeaderText(majority, electionMs), leaderSeenMs);
+          return this.#fail('leader', noLeaderText(majority, electionMs), leaderSeenMs);
         if (!mustElect && leaderlessMs >= catchUpMs) return 'unknown';
       } else {
         leaderSeenMs = nowMs;
@@ -157,7 +157,11 @@ export class ProgressCheck implements Check {
         const problem = writeProblem ?? (now.faults.length === 0 ? caughtUp(now) : null);
         if (problem === null) return 'working';
         if (runningSince(lastProgressMs) >= catchUpMs)
-          return this.#fail('no-progress', noProgressText(majority, now, problem, catchUpMs), lastProgressMs);
+          return this.#fail(
+            hasWritten ? 'catch-up' : 'write',
+            noProgressText(majority, now, problem, catchUpMs),
+            lastProgressMs,
+          );
       }
 
       await pause(pollMs, interrupted, clock);
@@ -193,9 +197,10 @@ export class ProgressCheck implements Check {
     };
   }
 
-  #fail(code: CheckCode, detail: string, fromMs: number): CheckReport {
+  #fail(lacks: CheckReport['lacks'], detail: string, fromMs: number): CheckReport {
+    const code = lacks === 'leader' ? 'no-leader' : 'no-progress';
     const when = { fromMs, toMs: this.#context.clock.monotonicMs() };
-    const missed: CheckReport = { kind: 'progress', outcome: 'failed', code, detail, when };
+    const missed: CheckReport = { kind: 'progress', outcome: 'failed', code, lacks, detail, when };
     this.#report = excuseMissedProgress(missed, this.#context);
     if (this.#report.outcome === 'failed') this.#context.noteViolation();
     return this.#report;

@@ -2,7 +2,7 @@
 
 import { listed } from '../../../base/english.ts';
 import { readinessNow } from '../../../run/ready.ts';
-import { clusterNameOf } from '../../../supervisor/observe/cluster-progress.ts';
+import { clusterNameOf, followedLeaders } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { isEtcd, isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
@@ -135,7 +135,10 @@ async function untilRecovered(
   if (!recovered.ok) {
     const when = { fromMs, toMs: context.clock.monotonicMs() };
     const detail = `not within ${Math.round((waitedInVainMs + timeoutMs) / 1_000)} s: ${recovered.error}${await context.memberTrouble()}`;
-    const missed: CheckReport = { kind: 'recovery', outcome: 'failed', code: 'not-recovered', detail, when };
+    const now = observer.observation();
+    const isOfCluster = hasCluster(now) && clusterProblem(now) !== null;
+    const lacks = !isOfCluster ? undefined : followedLeaders(now).length === 0 ? 'leader' : 'catch-up';
+    const missed: CheckReport = { kind: 'recovery', outcome: 'failed', code: 'not-recovered', lacks, detail, when };
     return excuseMissedProgress(missed, context);
   }
   const seen = observer.observation().processes.filter(({ ready }) => ready).length;

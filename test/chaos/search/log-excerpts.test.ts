@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { logExcerpts } from '../../../src/chaos/evidence/log-excerpts.ts';
+import { logExcerpts } from '../../../src/chaos/search/log-excerpts.ts';
 
 const web = (...lines: string[]) => [{ name: 'web', lines }];
 
