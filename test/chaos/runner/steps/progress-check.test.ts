@@ -55,7 +55,7 @@ async function examine(prepare: (cluster: FakeCluster) => void, behaviour: Behav
     .map(({ outcome, detail }) => `${outcome}: ${detail}`);
   expect(verdicts).toHaveLength(typeof examined === 'string' ? 0 : 1);
   expect(isViolated).toBe(typeof examined !== 'string' && examined.outcome === 'failed');
-  return { isResting, text: verdicts[0] ?? examined };
+  return { isResting, text: verdicts[0] ?? examined, lacks: check.judge()[0]?.lacks };
 }
 
 const withLaggard = (cluster: FakeCluster) => {
@@ -66,8 +66,13 @@ const withLaggard = (cluster: FakeCluster) => {
 it('fails a member that stays behind while the load rests', async () => {
   expect(await examine(withLaggard)).toEqual({
     isResting: true,
+    lacks: 'catch-up',
     text: expect.stringMatching(/^failed: no progress in 5(\.0)? s.* c has committed 3 of 10 entries/),
   });
+});
+
+it('says that a write is lacking if the leader refuses it, even beside a laggard', async () => {
+  expect(await examine(withLaggard, { acknowledges: false })).toMatchObject({ lacks: 'write' });
 });
 
 it('is inconclusive if a member stays behind and was not added again', async () => {
