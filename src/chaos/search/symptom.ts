@@ -89,10 +89,11 @@ function symptomOf(
     lacks = '',
   } = result;
   const name = result.subject ?? 'app';
-  const isAboutSafety = code !== null && concernOf({ kind, subject: name, code }) === 'safety';
+  // An expectation is polled, so it concerns progress. But one that ends with a wrong response has seen wrong data.
+  const isWrong = failure?.type === 'wrong' || (code !== null && concernOf({ kind, subject: name, code }) === 'safety');
   const symptom = (type: Symptom['type'], subject: string, says: string, key = says): Symptom => ({
     type,
-    severity: type === 'crash' ? 'crash' : type === 'promise' && isAboutSafety ? 'wrong-data' : 'no-progress',
+    severity: type === 'crash' ? 'crash' : type === 'promise' && isWrong ? 'wrong-data' : 'no-progress',
     check,
     subject,
     says,

@@ -36,6 +36,7 @@ describe('a search of an action', () => {
   it('fails the writes before the reads', async () => {
     expect(await search({ variant: 'half-write', calls: [...reads, 'insert into a'], forMs: 15_000 })).toMatchObject({
       outcome: 'failed',
+      findings: [{ check: 'command audit', severity: 'wrong-data' }],
     });
   });
 
@@ -108,7 +109,7 @@ describe('a search of an action', () => {
       leaksAt: 'begin',
       explore: 'only: [call], except: [call insert times]',
     });
-    expect(findings.map(({ check }) => check)).toEqual(['action order', 'command audit']);
+    expect(findings.map(({ check }) => check)).toEqual(['command audit', 'action order']);
   });
 
   it.each(['overwrites', 'correct-worker'] as const)('passes the correct variant %s', async (variant) => {

@@ -108,7 +108,7 @@ settle: 100ms
 explore: { only: [call] }`,
     );
     const output = await chaos('explore shop.yaml --report report', 1);
-    expect(output).toMatch(/seen once.* found\/save-1.yaml\n.*stored twice/);
+    expect(output).toMatch(/✗ .* 1 of 1.* found\/save-1.yaml\n.*stored twice/);
     expect(output).toMatch(/response to call 1 of save: store "POST \/rows" +3 of 3/);
     expect(output).toMatch(/^Tried 1 of \d faults at calls\.\nNot tried: \d skipped after a finding\./m);
     expect(output).toContain('retrying after an error');
