@@ -131,7 +131,7 @@ async function host(request: ClusterRequest, inProcess: StartInProcess | null): 
 
 /** Answers queries until the returned function is called. Each reply to `judge` also empties `ofRun`. */
 function serveQueries(run: Run, summary: SummaryRecorder, ofRun: Qualifier[]): () => void {
-  const judge = new TestJudge(run, historyClock, 'log() returns its output');
+  const judge = new TestJudge(run, historyClock, 'summary() has its last lines');
   const replyTo = async (query: HostQuery): Promise<HostReply> => {
     if (query.type === 'summary') return { type: 'summary', text: summary.text() };
     const found = await judge.judge(query.event);

@@ -437,8 +437,7 @@ export class RunningCluster implements Cluster {
         this.#members = await this.#supervisor.reset({ rootPassword, withinMs, spentMs: monotonicMs() - startMs });
         isDone = isIdle && !changed.aborted;
       }
-      const error = this.#warnings.endTest();
-      if (error !== null) throw error;
+      await this.#endTest();
     });
   }
 
@@ -448,8 +447,13 @@ export class RunningCluster implements Cluster {
     await load?.close();
     this.#load = null;
     await this.#supervisor.close();
+    await this.#endTest();
+  }
+
+  /** The error has the summary, because a runner's hook for failures has already seen the test pass. */
+  async #endTest(): Promise<void> {
     const error = this.#warnings.endTest();
-    if (error !== null) throw error;
+    if (error !== null) throw new ClusterError(error.code, `${error.message}\n${await this.summary()}`.trimEnd());
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -74,10 +74,11 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     report = (yield).get_result()
     if not report.failed or report.when == "teardown":
         return
-    for name, value in getattr(item, "funcargs", {}).items():
-        if isinstance(value, Cluster):
-            try:
-                lines = value.summary()
-            except ClusterError as error:
-                lines = str(error)
-            report.sections.append((f"Summary of {name}", lines))
+    # Several fixtures may return the same cluster.
+    names = {value: name for name, value in getattr(item, "funcargs", {}).items() if isinstance(value, Cluster)}
+    for cluster, name in names.items():
+        try:
+            lines = cluster.summary()
+        except ClusterError as error:
+            lines = str(error)
+        report.sections.append((f"Summary of {name}", lines))

@@ -48,8 +48,15 @@ def test_block_ends_the_cluster_and_keeps_a_state_dir(tmp_path: Path) -> None:
 
 
 def test_failure_shows_the_summary(pytester: pytest.Pytester) -> None:
-    pytester.makepyfile("def test_it(etcd_cluster): assert not etcd_cluster.fault('kill etcd1')")
-    pytester.runpytest_subprocess().stdout.fnmatch_lines(["*Summary of etcd_cluster*", "*fault f1: etcd1 is killed*"])
+    pytester.makepyfile("""
+        import pytest
+        @pytest.fixture
+        def same(etcd_cluster): return etcd_cluster
+        def test_it(same): assert not same.fault('kill etcd1')
+    """)
+    output = pytester.runpytest_subprocess().stdout
+    output.fnmatch_lines(["*Summary of *", "*fault f1: etcd1 is killed*"])
+    assert output.str().count("Summary of ") == 1
 
 
 @pytest.mark.etcd_cluster(members=3, tls=True)

@@ -82,7 +82,7 @@ it('check() names a dead member, and close() and summary() report its crash', as
   await until(async () => (await status()).state === 'stopped', { everyMs: 100 });
 
   await expect(cluster.check()).rejects.toThrow('etcd2 has exited');
-  await expect(cluster.close()).rejects.toThrow(/etcd2 terminated by SIGKILL.*\[crash\]/);
+  await expect(cluster.close()).rejects.toThrow(/etcd2 terminated by SIGKILL.*\[crash\].*^etcd2 \| /ms);
 
   const summary = await cluster.summary();
   expect(summary).toMatch(/leads in term.*f1: etcd3 is killed.*etcd2 terminated by SIGKILL unexpectedly.*^etcd2 \| /ms);
