@@ -7,7 +7,7 @@ steps:
     sequence:
       - { wait: 6s } # etcd refuses a removal before its Raft sees it, unless the voters have been connected for 5 s.
       - { names: { a: leader, b: voters, c: voters } }
-      - { writes: 3, to: a, until: acknowledged }
+      - { writes: 3, to: a, until: acknowledged, for: 10s } # A search writes past a snapshot, so that only the snapshot has the old members.
       - { fault: partition --only b=c }
       - { fault: remove b --ask a }
       - { fault: remove c --ask a, say: $a may refuse both removals. It must commit neither. }

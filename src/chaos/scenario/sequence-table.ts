@@ -66,7 +66,7 @@ export const sequenceTable: readonly SequenceRow[] = [
   { name: 'held-sync', needs: ['writes', 'restarts', 'disk-faults'], ending: 'read-copies', varies: 'sync' },
   { name: 'interrupted', needs: ['writes', 'snapshots'], ending: 'read-copies', varies: 'absence' },
   { name: 'rejoin', needs: ['writes', 'restarts', 'removals'], prefers: ['snapshots'], ending: 'read-copies' },
-  { name: 'cut-off-removals', needs: ['writes', 'removals'], ending: 'read-copies' },
+  { name: 'cut-off-removals', needs: ['writes', 'removals'], prefers: ['snapshots'], ending: 'read-copies' },
   { name: 'transfer', needs: ['writes', 'transfers'], ending: 'read-copies' },
 ];
 

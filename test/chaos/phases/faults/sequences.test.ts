@@ -538,3 +538,9 @@ describe('the pace of a sequence', () => {
     );
   });
 });
+
+it('cut-off-removals writes past a snapshot first, which a light load would not reach', async () => {
+  const { phase, steered, names } = await planned(withSnapshots({ changesMembers: true }), workload);
+  const { steps } = phase.scriptOf(steered[names.indexOf('cut-off-removals')]?.trial ?? []);
+  expect(JSON.stringify(steps)).toMatch(/past-snapshot.*remove b/);
+});
