@@ -320,7 +320,7 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     const first = write('first.yaml', 'cluster: { members: 1 }\nload: false\nsteps: [{ run: "true" }]');
     write(
       'crash.sh',
-      `kill -KILL "$(clusterctl status --json | node -p 'JSON.parse(fs.readFileSync(0)).processes[0].pid')"`,
+      `kill -KILL "$("${join(import.meta.dirname, '../../../bin/clusterctl')}" status --json | node -p 'JSON.parse(fs.readFileSync(0)).processes[0].pid')"`,
     );
     const second = write(
       'second.yaml',
