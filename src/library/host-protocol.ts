@@ -22,8 +22,7 @@ export type HostRequest =
 
 /** May be sent at any time while a cluster runs. `id` is that of the reply. */
 export type HostQuery =
-  | { readonly type: 'judge'; readonly id: number; readonly event: TestEvent }
-  | { readonly type: 'summary' };
+  { readonly type: 'judge'; readonly id: number; readonly event: TestEvent } | { readonly type: 'summary' };
 
 export interface ClusterRequest {
   readonly cluster: WantedCluster;

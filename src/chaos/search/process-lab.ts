@@ -145,6 +145,7 @@ export class ProcessLab implements Lab {
     invariant(parsed.ok, 'a phase writes valid scenarios');
     const notices: string[] = [];
     let performed = script;
+    const seen: ScenarioResult[] = [];
     const ran = await runScenario({
       scenario: parsed.value,
       file,
@@ -170,14 +171,16 @@ export class ProcessLab implements Lab {
       program,
       redactor,
       interrupted: signal,
+      onResult: (result) => seen.push(result),
       progress: { begin() {}, end() {}, check() {} },
       // The first run of the search has shown the warnings.
       report: (notice) => void notices.push(noticeText(notice)),
     });
     writeFileSync(file, withoutPasswords(textOf(performed)));
-    const last = ran.ok ? ran.value : failures.pop();
+    const cutOff = seen.find((result) => symptomsOf(result).length > 0) ?? null;
+    const last = ran.ok ? ran.value : (cutOff ?? failures.pop());
     if (last !== undefined) await writeEvidence(redactor.redact(withFailures(last, failures)), folder);
-    if (!ran.ok && ran.error === 'interrupted') return null;
+    if (!ran.ok && ran.error === 'interrupted') return cutOff;
     if (!ran.ok) throw new Error(`cannot start the application: ${notices.join('; ')}`);
     return ran.value;
   }
