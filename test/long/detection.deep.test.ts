@@ -14,7 +14,7 @@ const findingsMin = 3;
 const wrongVote = /elect b --voters c: .* voted for/;
 const staleRead = /failed +(serializ|lineariz)ability/;
 
-// held-read seldom finds read-confirmed-by-any-heartbeat: see docs/reference/verdicts.md.
+// held-read seldom finds read-confirmed-by-any-heartbeat: see docs/reference/elections.md.
 it.for([
   ['laggard', 'votes-for-any-log', wrongVote],
   ['laggard', 'votes-for-shorter-log', wrongVote],
