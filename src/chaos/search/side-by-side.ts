@@ -6,7 +6,7 @@
  * may crash because its port is taken, or by itself. Runs of a single copy, and a second pair, tell the two apart.
  */
 import type { CheckKind } from '../result/result.ts';
-import { type Lab, type Purpose, type Ran, recovered } from './lab.ts';
+import { type Lab, type Ran, recovered } from './lab.ts';
 import type { Symptom } from './symptom.ts';
 import { type Violations, violationsOf } from './violations.ts';
 
@@ -27,12 +27,15 @@ export interface JobLimit {
 
 const script = { steps: [recovered] };
 const copies = 2;
+const onlyOnceText =
+  'It has not failed again, so this is a rare bug, or the copies share a port or data: to rule out sharing, search with --jobs 1';
+const noTimeText = 'There was no time to repeat it: raise --for';
 /** A failed check of these kinds means that a copy did not start. */
 const startKinds: readonly CheckKind[] = ['run', 'start', 'cluster', 'load'];
 
 /** Sets the limit to one job unless the copies are independent. The caller must report any other result. */
 export async function checkSideBySide(lab: Lab, limit: JobLimit, violations: Violations): Promise<SideBySide> {
-  const pair = await runPair(lab, 'baseline');
+  const pair = await runPair(lab);
   if (!sharesPort(pair) && pair.every(hasWorked)) return { type: 'independent' };
 
   limit.jobs = 1;
@@ -42,23 +45,25 @@ export async function checkSideBySide(lab: Lab, limit: JobLimit, violations: Vio
   let worksAlone = true;
   for (let run = 0; run < copies; run++) {
     const ran = await lab.run(script, 'repetition');
-    const symptom = ran?.symptoms[0];
-    if (ran !== null && symptom !== undefined) return { type: 'fails-alone', ran, symptom };
-    worksAlone &&= ran !== null && hasWorked(ran);
+    if (ran === null) return unexplained(pair, violations, noTimeText);
+    const [symptom] = ran.symptoms;
+    if (symptom !== undefined) return { type: 'fails-alone', ran, symptom };
+    worksAlone &&= hasWorked(ran);
   }
   if (!worksAlone) return unexplained(pair, violations);
   if (sharesPort(pair)) return disturbed(pair, violations);
 
-  const secondPair = await runPair(lab, 'long-trial');
+  const secondPair = await runPair(lab);
   const failedBefore = new Set(violationsOf(pair).map(({ symptom }) => symptom.check));
   const failsAgain = violationsOf(secondPair).some(({ symptom }) => failedBefore.has(symptom.check));
   const runs = [...pair, ...secondPair];
-  return failsAgain ? disturbed(runs, violations) : unexplained(runs, violations);
+  if (failsAgain) return disturbed(runs, violations);
+  return unexplained(runs, violations, secondPair.length < copies ? noTimeText : onlyOnceText);
 }
 
 /** Leaves out a run that an interruption or the deadline has ended. */
-async function runPair(lab: Lab, purpose: Purpose): Promise<readonly Ran[]> {
-  const runs = await Promise.all(Array.from({ length: copies }, () => lab.run(script, purpose)));
+async function runPair(lab: Lab): Promise<readonly Ran[]> {
+  const runs = await Promise.all(Array.from({ length: copies }, () => lab.run(script, 'long-trial')));
   return runs.filter((ran) => ran !== null);
 }
 
@@ -88,10 +93,10 @@ function disturbed(runs: readonly Ran[], violations: Violations): SideBySide {
   };
 }
 
-function unexplained(runs: readonly Ran[], violations: Violations): SideBySide {
+function unexplained(runs: readonly Ran[], violations: Violations, advice = onlyOnceText): SideBySide {
   const failures = violations.take(runs).join('; ');
   return {
     type: 'unexplained',
-    text: `with two copies side by side and no fault, ${failures}. It has not failed again, so this is a rare bug, or the copies share a port or data: to rule out sharing, search with --jobs 1`,
+    text: `with two copies side by side and no fault, ${failures}. ${advice}`,
   };
 }

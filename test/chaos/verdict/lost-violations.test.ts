@@ -42,7 +42,7 @@ it.each(seeds(3))(
       }
     }
 
-    expect([...purposes]).toEqual(expect.arrayContaining(['baseline', 'trial', 'repetition']));
+    expect([...purposes]).toEqual(expect.arrayContaining(['long-trial', 'trial', 'repetition']));
   },
 );
 
@@ -96,6 +96,15 @@ describe('a stale read while two copies run side by side', () => {
     expect(await search(plantedIn([1], crash))).toMatchObject({ outcome: 'inconclusive' });
     expect(await search(plantedIn([1, 6], crash))).toMatchObject(disturbed);
     expect(await search({ ...plantedIn([1], crash), fixedPort: 3000 })).toMatchObject(disturbed);
+  });
+
+  it('says so if there was no time to repeat it', async () => {
+    const { outcome, summary } = await search({ ...plantedIn([1], crash), startupMs: 40_000 });
+    expect([outcome, summary]).toEqual(['inconclusive', expect.stringContaining('no time to repeat')]);
+  });
+
+  it('is not looked for after the deadline', async () => {
+    expect((await search({ forMs: 1_100 })).tookMs).toBeLessThanOrEqual(1_100);
   });
 
   it('differs from no failure, which leaves two jobs', async () => {
