@@ -236,8 +236,8 @@ interface CheckDetails {
   readonly witness?: readonly WitnessEntry[];
   /** If a workload's history has stale reads, but no worse: the strongest consistency that it has. */
   readonly stillHolds?: Consistency | undefined;
-  /** What a cluster lacks that has failed `progress` or `recovery`. `write` is an acknowledged write of its leader. */
-  readonly lacks?: 'leader' | 'write' | 'catch-up' | undefined;
+  /** What a cluster lacks that has failed `progress` or `recovery`. Its leader refuses a `write`, or gives it no `response`. */
+  readonly lacks?: 'leader' | 'write' | 'response' | 'catch-up' | undefined;
   /** The attempt that has made a probe or an expectation fail. */
   readonly failure?: AttemptFailure | undefined;
   /** What an atomic action has written and left out. */

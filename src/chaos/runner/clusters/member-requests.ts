@@ -30,6 +30,8 @@ type Writes = Extract<Action, { type: 'writes' }>;
 /** `isUnwritable`: the load has no way to write to the member, so the error says nothing about the member. */
 type Sent = Result<Pick<StepResult, 'detail' | 'isPartial' | 'unsentWrites'>, string> & {
   readonly isUnwritable?: true;
+  /** No write was refused: all still wait for their responses. */
+  readonly isPending?: true;
 };
 
 /** How long requests that are not awaited get to reach the member, or to be refused. */
@@ -167,6 +169,7 @@ export class MemberRequests {
     const enough = new AbortController();
     const timer = forMs === undefined ? undefined : clock.after(forMs, () => enough.abort());
     let done = 0;
+    let hasResponse = false;
     let problem = 'nobody leads';
     try {
       do {
@@ -183,6 +186,7 @@ export class MemberRequests {
           });
           if (sent === null) return unwritable(member);
           const written = await this.#until(sent, endMs);
+          hasResponse ||= written !== null;
           done += written?.acknowledged ?? 0;
           if (done === count) return ok({ detail: `${member} acknowledged ${counted(count, 'write')}` });
           if (done > 0 && enough.signal.aborted) {
@@ -195,7 +199,7 @@ export class MemberRequests {
         }
         await pause(retryMs, interrupted, clock);
       } while (clock.monotonicMs() < endMs && !interrupted.aborted);
-      return err(problem);
+      return { ...err(problem), ...(!hasResponse && { isPending: true }) };
     } finally {
       timer?.cancel();
     }

@@ -58,6 +58,10 @@ interface Majority {
   readonly lowestIndex: number;
 }
 
+interface WriteProblem extends Pick<CheckReport, 'lacks'> {
+  readonly text: string;
+}
+
 const pollMs = 100;
 /** The timeout of one write. A write can be lost in a change of leader, so the next poll sends another. */
 const writeMs = 5_000;
@@ -150,15 +154,15 @@ export class ProgressCheck implements Check {
         if (majority.lowestIndex !== lowestIndex) lastProgressMs = nowMs;
         lowestIndex = majority.lowestIndex;
 
-        const writeProblem: string | null = hasWritten ? null : await this.#writeProblem(leader);
+        const writeProblem: WriteProblem | null = hasWritten ? null : await this.#writeProblem(leader);
         hasWritten = writeProblem === null;
         if (interrupted.aborted) return 'unknown';
 
-        const problem = writeProblem ?? (now.faults.length === 0 ? caughtUp(now) : null);
+        const problem = writeProblem?.text ?? (now.faults.length === 0 ? caughtUp(now) : null);
         if (problem === null) return 'working';
         if (runningSince(lastProgressMs) >= catchUpMs)
           return this.#fail(
-            hasWritten ? 'catch-up' : 'write',
+            writeProblem?.lacks ?? 'catch-up',
             noProgressText(majority, now, problem, catchUpMs),
             lastProgressMs,
           );
@@ -170,7 +174,7 @@ export class ProgressCheck implements Check {
   }
 
   /** Sends one write. Resolves to null if it is acknowledged, or if the load has no way to write to this member. */
-  async #writeProblem(leader: string): Promise<string | null> {
+  async #writeProblem(leader: string): Promise<WriteProblem | null> {
     const written = await this.#requests.write({
       type: 'writes',
       count: 1,
@@ -178,7 +182,8 @@ export class ProgressCheck implements Check {
       isAlone: false,
       withinMs: writeMs,
     });
-    return written.ok || written.isUnwritable ? null : `the leader ${written.error}`;
+    if (written.ok || written.isUnwritable) return null;
+    return { text: `the leader ${written.error}`, lacks: written.isPending ? 'response' : 'write' };
   }
 
   #majorityIn(now: Observation): Majority | null {

@@ -13,6 +13,7 @@ interface Behaviour {
   readonly absent?: readonly string[];
   readonly acknowledges?: boolean;
   readonly isUnwritable?: true;
+  readonly isPending?: true;
   readonly electionMs?: number | null;
 }
 
@@ -44,6 +45,7 @@ async function examine(prepare: (cluster: FakeCluster) => void, behaviour: Behav
     write: async () => ({
       ...(acknowledges ? ok({ detail: '' }) : err('b has acknowledged 0 of 1 write')),
       ...(behaviour.isUnwritable && { isUnwritable: true }),
+      ...(behaviour.isPending && { isPending: true }),
     }),
   });
 
@@ -73,6 +75,10 @@ it('fails a member that stays behind while the load rests', async () => {
 
 it('says that a write is lacking if the leader refuses it, even beside a laggard', async () => {
   expect(await examine(withLaggard, { acknowledges: false })).toMatchObject({ lacks: 'write' });
+});
+
+it('tells a write without a response from a refused one', async () => {
+  expect(await examine(withLaggard, { acknowledges: false, isPending: true })).toMatchObject({ lacks: 'response' });
 });
 
 it('is inconclusive if a member stays behind and was not added again', async () => {
