@@ -148,7 +148,7 @@ export class SearchEngine {
         ...qualifiers,
         ...qualifiersOf('unexplained-failure', [
           ...(sideBySide?.type === 'unexplained' ? [sideBySide.text] : []),
-          ...violations.unreported(findings).map((text) => `outside the trials, ${text}`),
+          ...this.#failuresOutsideTrials(),
         ]),
         ...qualifiersOf('caveat', [
           ...(sideBySide?.type === 'disturbed' ? sideBySide.failedChecks : []),
@@ -156,6 +156,11 @@ export class SearchEngine {
         ]),
       ],
     });
+  }
+
+  #failuresOutsideTrials(): readonly string[] {
+    const findings = this.#list.records.map(({ finding }) => finding);
+    return this.#options.violations.unreported(findings).map((text) => `outside the trials, ${text}`);
   }
 
   #jobs(): readonly RunnableJob[] {
@@ -202,6 +207,7 @@ export class SearchEngine {
   async #addSurveyedPhases(): Promise<void> {
     this.#survey = 'running';
     const phases = (await this.#options.survey?.()) ?? [];
+    for (const text of this.#failuresOutsideTrials()) this.#options.listener.note(`! ${text}`);
     const added = phases.map((phase) => this.#driverOf(phase));
     for (const driver of added) await driver.plan(this.topology);
     this.#drivers = [...added, ...this.#drivers];

@@ -142,3 +142,9 @@ it('a search says at once, and only once, that its sequences cannot fit', async 
   ]);
   expect(await advice(600_000)).toEqual([]);
 });
+
+it('a failure of a survey is printed when the survey ends', async () => {
+  const { lines, outcome } = await simulateRaftSearch(failing('survey', lostWrite), { surveyed: [] });
+  expect(lines.find(({ text }) => text.startsWith('! outside the trials'))?.atMs).toBeLessThan(60_000);
+  expect(outcome).toBe('inconclusive');
+});
