@@ -176,13 +176,13 @@ const common = defineLinkFault<PartitionCommand>({
 /**
  * A sequence changes the open links faster than traffic could show the effect. So the effect counts as observed once the
  * rules apply, unless the members are known to connect past them. Only the first of several changes looks for that,
- * because it takes a good part of a short election timeout.
+ * and before the cut: beside many other stacks it takes a second or more, in which a leader would step down.
  */
 const onlyLinks: FaultKind<PartitionCommand> = {
   ...common,
   keepsOnlyLinks: true,
   async watch(plan, tools) {
-    const isReached = tools.hasOnlyLinks();
+    const isReached = tools.hasOnlyLinks() || unreachedBy(plan, tools) === null;
     return () => isReached || unreachedBy(plan, tools) === null;
   },
   gaps: async (plan, tools) => (tools.hasOnlyLinks() ? [] : (common.gaps?.(plan, tools) ?? [])),
