@@ -50,6 +50,12 @@ type ProgressContext = Pick<
 /** `working`: the majority has a leader and has acknowledged a write, and without faults each member has caught up. */
 export type Examined = 'working' | 'unknown' | CheckReport;
 
+/**
+ * What a wait is for. `long-writes` are meant to take long, so they are overdue only while the lowest index stands still.
+ * A wait for a `leader` is examined only while nobody leads, because the winner must not get the write of an examination.
+ */
+export type AwaitedProgress = 'response' | 'long-writes' | 'leader';
+
 /** The voters that run and reach each other. */
 interface Majority {
   readonly members: ReadonlyMap<string, MemberFacts>;
@@ -97,19 +103,27 @@ export class ProgressCheck implements Check {
    * member does not cost the timeout and then the limit. The limit ends no earlier than the timeout, except in a fair
    * scenario, whose timeouts the user has not chosen. `succeeds` resolves when the wait has ended.
    */
-  async watch(succeeds: Promise<boolean>, withinMs: number, electionTimeoutMs: number | null): Promise<Examined> {
+  async watch(
+    succeeds: Promise<boolean>,
+    withinMs: number,
+    electionTimeoutMs: number | null,
+    awaited: AwaitedProgress = 'response',
+  ): Promise<Examined> {
     const { clock, isFair, interrupted } = this.#context;
+    const limitMs = awaited === 'leader' ? this.#limits?.electionMs : this.#limits?.catchUpMs;
     const overdueMs = Math.max(
       undisturbedMinMs,
       timerMax * (electionTimeoutMs ?? 0),
-      isFair ? 0 : withinMs - (this.#limits?.catchUpMs ?? 0),
+      isFair ? 0 : withinMs - (limitMs ?? 0),
     );
     const [ended, succeeded] = [new AbortController(), new AbortController()];
     const waited = succeeds.then((hasSucceeded) => hasSucceeded && succeeded.abort()).finally(() => ended.abort());
     const stopped = AbortSignal.any([interrupted, succeeded.signal]);
     const examine = async () => {
-      await pause(overdueMs, ended.signal, clock);
-      const examined = await this.examine(stopped);
+      await (awaited === 'long-writes'
+        ? this.#untilIndexStands(overdueMs, ended.signal)
+        : pause(overdueMs, ended.signal, clock));
+      const examined = await this.examine(stopped, () => awaited === 'leader' && !ended.signal.aborted);
       if (typeof examined !== 'string' || ended.signal.aborted) return examined;
       // The cluster may still get stuck in the rest of the wait.
       await waited;
@@ -119,8 +133,17 @@ export class ProgressCheck implements Check {
     return examined;
   }
 
+  /** Without a majority that reports its indexes, it resolves only when `ended` aborts. */
+  async #untilIndexStands(forMs: number, ended: AbortSignal): Promise<void> {
+    for (let lastIndex = 0; !ended.aborted; await pause(forMs, ended, this.#context.clock)) {
+      const index = this.#majorityIn(await this.#context.poll())?.lowestIndex ?? 0;
+      if (index > 0 && index === lastIndex) return;
+      lastIndex = index;
+    }
+  }
+
   /** Call this when a wait has timed out. The load then rests until the try ends. */
-  async examine(interrupted = this.#context.interrupted): Promise<Examined> {
+  async examine(interrupted = this.#context.interrupted, sparesLeader = () => false): Promise<Examined> {
     if (this.#limits === undefined) return 'unknown';
     const { catchUpMs, electionMs } = this.#limits;
     const { clock, stalls } = this.#context;
@@ -136,9 +159,10 @@ export class ProgressCheck implements Check {
       const now = await this.#context.poll();
       const majority = this.#majorityIn(now);
       if (majority === null || interrupted.aborted) return 'unknown';
+      const leader = newestLeader(majority.members);
+      if (leader !== undefined && sparesLeader()) return 'unknown';
       if (round === 0) this.#requests.rest();
 
-      const leader = newestLeader(majority.members);
       const nowMs = clock.monotonicMs();
       const runningSince = (fromMs: number) => nowMs - fromMs - stalls.within({ fromMs, toMs: nowMs });
       if (leader === undefined) {

@@ -27,7 +27,7 @@ import { CountedElections } from './counted-elections.ts';
 import { type Done, endedByCrash, withAnswers } from './done.ts';
 import { FaultSteps, type FaultStepTools } from './fault-step.ts';
 import { type FaultStep, Overlaps } from './overlaps.ts';
-import type { ProgressCheck } from './progress-check.ts';
+import type { AwaitedProgress, ProgressCheck } from './progress-check.ts';
 import { runSequence } from './sequence.ts';
 import { checkOf, faultsLeftMs, waitFor } from './wait-step.ts';
 
@@ -379,14 +379,12 @@ export class StepRunner {
   /** In a sequence, a wait that times out may have met a bug. If the members were only slow, it gets a second chance. */
   async #doOrExamine(task: Single): Promise<Done> {
     const doing = this.#do(task);
-    if (this.#steering === undefined || this.#try === null || !awaitsProgress(task)) return doing;
+    const awaited = awaitedBy(task);
+    const withinMs = 'withinMs' in task ? task.withinMs : null;
+    if (this.#steering === undefined || this.#try === null || awaited === null || withinMs === null) return doing;
     const { progress, members } = this.#steering;
     const succeeds = doing.then(({ outcome }) => outcome !== 'inconclusive');
-    const withinMs = watchedTimeoutOf(task);
-    if (withinMs === null && (await succeeds)) return doing;
-    const examined = await (withinMs === null
-      ? progress.examine()
-      : progress.watch(succeeds, withinMs, members.electionMs));
+    const examined = await progress.watch(succeeds, withinMs, members.electionMs, awaited);
     const done = await doing;
     if (examined === 'working' && done.outcome === 'inconclusive' && task.type !== 'state') return this.#do(task);
     return typeof examined === 'string' ? done : { outcome: examined.outcome, detail: examined.detail };
@@ -442,17 +440,11 @@ function timedCheckOf(task: Single): Pick<Success, 'name' | 'mayBeLong'> | null 
   return task.type === 'wait' && task.until === 'new-leader' ? { name: 'the wait for a new leader' } : null;
 }
 
-function awaitsProgress(task: Single): boolean {
-  if (task.type === 'writes' || task.type === 'reads') return task.withinMs !== null;
-  if (task.type === 'state') return task.state.type === 'role' && task.state.role === 'leader';
-  return task.type === 'wait' && (task.until === 'caught-up' || task.until === 'leader');
-}
-
-/**
- * Returns the timeout of a step during which the cluster may be examined. Null for writes that are meant to take long,
- * and for an election, whose winner must not get the write of an examination.
- */
-function watchedTimeoutOf(task: Single): number | null {
-  if (task.type === 'writes') return task.count === pastSnapshot || task.forMs !== undefined ? null : task.withinMs;
-  return task.type === 'reads' || (task.type === 'wait' && task.until === 'caught-up') ? task.withinMs : null;
+/** Returns null for a step whose timeout says nothing about the progress of the cluster. */
+function awaitedBy(task: Single): AwaitedProgress | null {
+  if (task.type === 'writes')
+    return task.count === pastSnapshot || task.forMs !== undefined ? 'long-writes' : 'response';
+  if (task.type === 'state') return task.state.type === 'role' && task.state.role === 'leader' ? 'leader' : null;
+  if (task.type === 'wait' && task.until === 'leader') return 'leader';
+  return task.type === 'reads' || (task.type === 'wait' && task.until === 'caught-up') ? 'response' : null;
 }

@@ -4,7 +4,7 @@ import { err, ok } from '../../../../src/base/result.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
 import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';
 import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
-import { ProgressCheck } from '../../../../src/chaos/runner/steps/progress-check.ts';
+import { type AwaitedProgress, ProgressCheck } from '../../../../src/chaos/runner/steps/progress-check.ts';
 import { FakeCluster } from '../clusters/fake-cluster.ts';
 import { inTheEnd } from '../context/excused.ts';
 
@@ -149,10 +149,16 @@ it.each<[string, readonly string[], Behaviour]>([
 });
 
 /** `c` lags by 7 entries during a wait, and gets one every `entryMs`. The limit is 30 s. A violation ends the wait. */
-async function watchLaggard(withinMs: number, isFair: boolean, entryMs = 1_000_000) {
+async function watchLaggard(
+  withinMs: number,
+  isFair: boolean,
+  entryMs = 1_000_000,
+  awaited: AwaitedProgress = 'response',
+  electedMs = 0,
+) {
   const cluster = new FakeCluster(['a', 'b', 'c'], { hasCommit: true });
   const { clock, run } = cluster;
-  cluster.elect('a');
+  clock.after(electedMs, () => cluster.elect('a'));
   for (const [name, raftIndex] of Object.entries({ a: 10, b: 10, c: 3 }))
     cluster.set(name, { hasCommit: true, raftIndex, appliedIndex: null });
   for (let entry = 1; entry <= 7; entry++)
@@ -170,11 +176,11 @@ async function watchLaggard(withinMs: number, isFair: boolean, entryMs = 1_000_0
   };
   let rests = 0;
   const requests = { rest: () => void rests++, write: async () => ok({ detail: '' }) };
-  const check = new ProgressCheck({ catchUpMs: 30_000, electionMs: null }, context, requests);
+  const check = new ProgressCheck({ catchUpMs: 30_000, electionMs: 30_000 }, context, requests);
   const succeeds = pause(Math.min(withinMs, 7 * entryMs), violated.signal, clock).then(
     () => clock.now() >= 7 * entryMs,
   );
-  await clock.run(check.watch(succeeds, withinMs, 2_000));
+  await clock.run(check.watch(succeeds, withinMs, 2_000, awaited));
   return { outcomes: check.judge().map(({ outcome }) => outcome), tookMs: clock.now(), rests };
 }
 
@@ -193,4 +199,20 @@ it('a member that keeps advancing may take longer than the limit', async () => {
 
 it('a wait that succeeds soon does not stop the load', async () => {
   expect(await watchLaggard(100_000, true, 1_000)).toEqual({ outcomes: [], tookMs: 7_000, rests: 0 });
+});
+
+it('long writes keep the load while the members advance, and cost one limit if one is stuck', async () => {
+  expect(await watchLaggard(120_000, true, 7_000, 'long-writes')).toEqual({ outcomes: [], tookMs: 49_000, rests: 0 });
+  expect(await watchLaggard(120_000, true, undefined, 'long-writes')).toMatchObject({
+    outcomes: ['failed'],
+    tookMs: 40_000,
+  });
+});
+
+it('a wait for a leader costs one limit if nobody leads, and examines no leader before its timeout', async () => {
+  expect(await watchLaggard(100_000, true, undefined, 'leader', 1_000_000)).toMatchObject({
+    outcomes: ['failed'],
+    tookMs: 40_000,
+  });
+  expect(await watchLaggard(100_000, true, 3_000, 'leader')).toEqual({ outcomes: [], tookMs: 21_000, rests: 0 });
 });
