@@ -21,6 +21,8 @@ await build({
   target: 'node20.19',
   format: 'esm',
   external: ['@lydell/node-pty'], // native
+  // The sources look for the built programs beside their bundle.
+  define: { __dirname: JSON.stringify(join(root, 'dist')) },
   // For what execa consists of.
   banner: {
     js: "import { createRequire as requireFor } from 'node:module';const require = requireFor(import.meta.url);",
