@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../chaos.schema.json
-# It passes. Build the store first: go build -o kv . It also needs curl. `chaos explore` takes this file too.
+# It passes. Build the store first: go build -o kv . It also needs curl. `chaos explore` takes this file too,
+# and can find a bug of the library: see docs/found-bugs.md.
 cluster: { procfile: Procfile }
 load:
   workload: register
