@@ -23,7 +23,8 @@ export async function printSweepRows(): Promise<void> {
     const printedMs = new Map<string, number>();
     const options = { cwd, env: { APP: app }, reject: false };
     for await (const line of execa(resolve('bin/clusterctl'), ['chaos', 'explore', file, '--report', app], options))
-      if (!printedMs.has(line.charAt(0))) printedMs.set(line.charAt(0), Date.now());
+      for (const mark of ['found/', '3 of 3'])
+        if (line.includes(mark) && !printedMs.has(mark)) printedMs.set(mark, Date.now());
     const { faults = [], startedAt }: ScenarioResult = JSON.parse(
       readFileSync(join(cwd, app, 'sweep-1/result.json'), 'utf8'),
     );
@@ -41,8 +42,8 @@ export async function printSweepRows(): Promise<void> {
     const { secondsTo } = await sweep('buggy');
     console.log('| sweep of calls | measured | goal |\n|---|---|---|');
     console.log(`| trials a second, without restarts | ${((1_000 * trials) / trialsMs).toFixed(1)} | 10 |`);
-    console.log(`| from the stack's start to a written finding | ${secondsTo('!')} s | 15 s |`);
-    console.log(`| to the end of its two repetitions | ${secondsTo('✗')} s | |`);
+    console.log(`| from the stack's start to a written finding | ${secondsTo('found/')} s | 15 s |`);
+    console.log(`| to the end of its two repetitions | ${secondsTo('3 of 3')} s | |`);
     for (const [protocol, [first, request]] of Object.entries(requests))
       console.log(
         `| a request of ${protocol} on a link that is not counted | ${uncountedNs(first, request).toFixed(0)} ns | 0 |`,
