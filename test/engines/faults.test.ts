@@ -135,7 +135,8 @@ it.concurrent('the published port is known after each restart by a restart polic
     'clusterctl.yaml': byLog,
   });
   const published = async () => Number((await project.shell('docker port @NAME-cache-1 6379')).split(':')[1]);
-  const starts = async () => (await project.clusterctl('logs cache')).match(/Ready to accept/g)?.length;
+  // After a restart, Compose shows only the lines since `StartedAt`, which the engine may set after Redis is ready.
+  const starts = async () => (await project.shell('docker logs @NAME-cache-1')).match(/Ready to accept/g)?.length;
   await project.start();
   for (const count of [2, 3]) {
     await project.shell(`redis-cli -p ${await published()} shutdown nosave`);

@@ -26,7 +26,7 @@ export class ProcessContainers {
   readonly #screen: RequestScreen;
   /** The arguments of the Compose client that has last announced that it creates a project. */
   #composeWords: readonly string[] | null = null;
-  /** Only the first listing of that client is held for a check. Compose can miss a restart if later ones are delayed. */
+  /** Only the first listing of that client is held for a check, so that later ones are not delayed. */
   #isComposeCallNew = false;
   readonly #shims: ClientShims;
   readonly #tag: string;
