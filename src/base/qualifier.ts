@@ -325,11 +325,11 @@ export function parseAcceptedCode(word: string): Result<QualifierCode, string> {
   return err(`unknown warning code ${word}: ${advice}`);
 }
 
-/** Returns the policy of a file together with that of the flags. */
-export function mergedPolicy(first: WarningPolicy, second: WarningPolicy): WarningPolicy {
+/** A flag overrides `failOnWarnings` of the file, and adds to its accepted codes. */
+export function mergedPolicy(ofFile: WarningPolicy, ofFlags: Partial<WarningPolicy>): WarningPolicy {
   return {
-    failOnWarnings: first.failOnWarnings || second.failOnWarnings,
-    acceptWarnings: [...first.acceptWarnings, ...second.acceptWarnings],
+    failOnWarnings: ofFlags.failOnWarnings ?? ofFile.failOnWarnings,
+    acceptWarnings: [...ofFile.acceptWarnings, ...(ofFlags.acceptWarnings ?? [])],
   };
 }
 

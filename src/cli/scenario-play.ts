@@ -28,8 +28,8 @@ const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`
 export interface PlayOptions {
   readonly seed: number;
   readonly flags: ClusterFlags;
-  /** What the flags add to the policy of the scenario. */
-  readonly policy: WarningPolicy;
+  /** What the flags change in the policy of the scenario. */
+  readonly policy: Partial<WarningPolicy>;
   readonly failsFast: boolean;
   readonly lingerMs: number;
   readonly discardsData: boolean;

@@ -10,13 +10,20 @@ const acceptFlag: Flag<readonly QualifierCode[]> = {
   parse: parseCodes,
 };
 
+const failFlag: Flag<boolean | null> = {
+  ...switchFlag('A pass with a warning is inconclusive (exit code 3)'),
+  default: null,
+};
+
 export const warningFlags = {
-  'fail-on-warnings': switchFlag('A pass with a warning is inconclusive (exit code 3)'),
+  'fail-on-warnings': failFlag,
   'accept-warnings': acceptFlag,
 };
 
-export function policyOf(flags: Values<typeof warningFlags>): WarningPolicy {
-  return { failOnWarnings: flags['fail-on-warnings'], acceptWarnings: flags['accept-warnings'] };
+/** Has `failOnWarnings` only if that flag was given. */
+export function policyOf(flags: Values<typeof warningFlags>): Partial<WarningPolicy> {
+  const failOnWarnings = flags['fail-on-warnings'];
+  return { ...(failOnWarnings !== null && { failOnWarnings }), acceptWarnings: flags['accept-warnings'] };
 }
 
 function parseCodes(text: string, earlier: readonly QualifierCode[]): Result<readonly QualifierCode[], string> {

@@ -3,7 +3,6 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { nodeClock } from '../../base/node-ports.ts';
-import { lenientPolicy } from '../../base/qualifier.ts';
 import { ok, type Result } from '../../base/result.ts';
 import type { Slide } from '../../chaos/recording/slides.ts';
 import type { ClusterFlags } from '../../chaos/runner/options/run-options.ts';
@@ -75,7 +74,7 @@ async function watch([name, another]: readonly string[], flags: OwnValues): Prom
     });
     const options = {
       flags: ofCluster,
-      policy: lenientPolicy,
+      policy: {},
       failsFast: false,
       lingerMs: 0,
       discardsData: false,

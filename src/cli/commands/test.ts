@@ -1,6 +1,7 @@
 /** `clusterctl test -- CMD…` starts everything, runs a command when it is ready, and stops everything. */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { lenientPolicy, mergedPolicy } from '../../base/qualifier.ts';
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
@@ -107,7 +108,7 @@ class CommandTask implements RunTask {
     this.#run = run;
     this.#flags = flags;
     this.#onBegun = onBegun;
-    this.warnings = new TestWarnings(policyOf(flags));
+    this.warnings = new TestWarnings(mergedPolicy(lenientPolicy, policyOf(flags)));
   }
 
   /** True if the command has run and reported a failure. */
