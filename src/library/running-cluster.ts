@@ -349,7 +349,7 @@ export class RunningCluster implements Cluster {
     const reply = this.#injections.get(injected.id);
     const { faults = [injected], hint, doubt, lostWrites } = reply ?? {};
     const [facts] = reply?.faults ?? [];
-    if (!start.isUnderFault && facts !== undefined) this.#warnOfEnd(facts);
+    if (!start.isUnderFault && facts !== undefined && !facts.staysInEffect) this.#warnOfEnd(facts);
     try {
       const result = await block();
       if (facts?.healsMs != null)

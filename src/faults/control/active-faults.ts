@@ -110,6 +110,7 @@ export class ActiveFaults {
       ...(group && { share: group.share }),
       links: links.map(({ mode, jitterMs, isRelayed, refuses, bytesPerSecond, cutAfterBytes, ...link }) => link),
       ...(kind.isSuspending && { isSuspending: true }),
+      ...(kind.staysInEffect && { staysInEffect: true }),
       ...(flapMs !== undefined && { isFlapping: true }),
       injectedMs,
       ...effectiveAt(null),

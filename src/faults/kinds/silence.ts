@@ -32,6 +32,7 @@ export const silence = defineRelayFault<LinkScope & { readonly type: 'silence' }
   retarget: retargetScope,
   samples: [[1, '--link CALLER=SERVER', "CALLER's open connections to SERVER go silent"]],
   harm: () => 'resets',
+  staysInEffect: true,
   requires: [messagesRequirement],
   plan: (command, resolver) => planInScope(command, resolver, {}, 'open connections go silent for good'),
   steps: ({ links = [] }, tools) => ({

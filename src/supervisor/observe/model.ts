@@ -231,6 +231,8 @@ export interface FaultFacts {
   readonly links: readonly FaultLink[];
   /** Present if the fault suspends and resumes its targets all the time. They are not shown as paused. */
   readonly isSuspending?: true;
+  /** Present if the connections that the fault has hit stay under its effect after its end. */
+  readonly staysInEffect?: true;
   /** Present if the fault is switched on and off all the time. */
   readonly isFlapping?: true;
   readonly injectedMs: number;

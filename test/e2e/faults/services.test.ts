@@ -27,6 +27,8 @@ it.each(whyNoTap === null ? ['on', ...(isFull ? ['off'] : [])] : ['off'])(
       await run.inject(...line.split(' '));
       await run.cluster.heal();
     }
+    const emitWarning = vi.spyOn(process, 'emitWarning');
+    onTestFinished(() => emitWarning.mockRestore());
     for (const line of ["call --link 'web>db' --lose-response", 'silence --link web=db']) {
       const healedMs = Date.now();
       await until(() => db.heard('web', healedMs));
@@ -34,6 +36,8 @@ it.each(whyNoTap === null ? ['on', ...(isFull ? ['off'] : [])] : ['off'])(
         until(async () => (await run.status()).faults?.length === 0),
       );
     }
+    // The silenced connections stay silent, so the block has run under the fault.
+    expect(emitWarning.mock.calls.flat().join('\n')).not.toContain('`silence --link web=db` was over');
     const silencedMs = Date.now();
     await until(() => db.heard('worker', silencedMs + 200));
     expect(db.heard('web', silencedMs)).toBe(false);
