@@ -127,7 +127,7 @@ func request(command string, options []Options) Options {
 // checkFlags refuses a duration in any type of map, because JSON would turn it into nanoseconds.
 func checkFlags(flags any) error {
 	const reason = `is ambiguous, because the flags of etcd differ in their units: ` +
-		`pass a number such as 1000, or a string such as "5s"`
+		`pass the value as etcd takes it, such as 1000 for election-timeout, or "5s" for grpc-keepalive-timeout`
 	value := reflect.ValueOf(flags)
 	if value.Kind() != reflect.Map {
 		return nil

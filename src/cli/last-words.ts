@@ -44,7 +44,10 @@ export function lastWords(
     const member = processes.filter(isEtcd).find((process) => process.name === name);
     const read = member === undefined ? linesOf : causeOf;
     const output = history === null ? [] : read(history, name, startedMs, count);
-    return [`clusterctl: ${name} ${describeExit(exit)}`, ...output.map((line) => `  ${readableLine(line)}`)];
+    return [
+      `clusterctl: ${name} ${describeExit(exit)}`,
+      ...output.map((line) => `  ${readableLine(line, member !== undefined)}`),
+    ];
   });
   if (failures.size > shown.length) lines.push(`clusterctl: ${failures.size - shown.length} more have failed`);
   return plainText(lines.map((line) => `${line}\n`).join(''));

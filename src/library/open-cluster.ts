@@ -108,7 +108,7 @@ function flagWords(flags: NonNullable<ClusterOptions['flags']>): string {
   const duration = Object.keys(flags).find((name) => isDuration(flags[name]));
   if (duration !== undefined)
     throw new TypeError(
-      `flags.${duration}: a Temporal.Duration is ambiguous, because the flags of etcd differ in their units: pass a number such as 1000, or a string such as "5s"`,
+      `flags.${duration}: a Temporal.Duration is ambiguous, because the flags of etcd differ in their units: pass the value as etcd takes it, such as 1000 for election-timeout, or "5s" for grpc-keepalive-timeout`,
     );
   return Object.entries(flags)
     .map(([name, value]) => shellWord(`--${name}=${value}`))

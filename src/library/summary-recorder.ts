@@ -81,7 +81,8 @@ export class SummaryRecorder {
   #onExit({ spec: { name }, state, starts }: SupervisedProcess, exit: Exit): void {
     const atMs = Date.now();
     const isUnexpected = state.type === 'running' && exit.code !== 0;
-    this.#events.push({ atMs, text: `${name} ${describeExit(exit)}${isUnexpected ? ' unexpectedly' : ''}` });
+    const text = `${name} ${describeExit(exit)}${isUnexpected ? ' unexpectedly' : ''}`;
+    this.#events.push({ atMs, text, isCrash: isUnexpected });
     if (isUnexpected) this.#unexpected.set(name, { atMs, starts, tail: this.#tails.get(name) ?? '' });
   }
 
@@ -89,10 +90,11 @@ export class SummaryRecorder {
   #outputOf({ spec: { name, endpoint } }: SupervisedProcess): SummaryOutput {
     const exit = this.#unexpected.get(name);
     const hasCrashed = exit !== undefined && exit.atMs >= this.#sinceMs;
-    if (!hasCrashed && endpoint !== null) return { name, hasCrashed, lines: [] };
+    const isEtcd = endpoint !== null;
+    if (!hasCrashed && isEtcd) return { name, isEtcd, hasCrashed, lines: [] };
 
     const unfinished = this.#run.allUnfinished().flatMap((line) => (line.name === name ? line.bytes.toString() : []));
     const texts = hasCrashed ? [exit.tail] : [this.#tails.get(name) ?? '', ...unfinished];
-    return { name, hasCrashed, lines: texts.flatMap(textLines).filter((line) => line.trim() !== '') };
+    return { name, isEtcd, hasCrashed, lines: texts.flatMap(textLines).filter((line) => line.trim() !== '') };
   }
 }

@@ -12,9 +12,11 @@ export interface SummaryEvent {
   /** Unix time. */
   readonly atMs: number;
   readonly text: string;
+  readonly isCrash?: boolean;
 }
 
 export interface SummaryOutput extends ProcessOutput {
+  readonly isEtcd: boolean;
   readonly hasCrashed: boolean;
 }
 
@@ -41,18 +43,22 @@ export function summaryText(events: readonly SummaryEvent[], outputs: readonly S
   return plainText(lines.join('\n'));
 }
 
+/** The last crash is kept, even if many events follow it. */
 function eventLines(events: readonly SummaryEvent[], count: number): readonly string[] {
-  const lines = events
-    .toSorted((a, b) => a.atMs - b.atMs)
-    .map(({ atMs, text }) => `${exactTimeOfDay(atMs)}  ${maskPasswords(text)}`);
-  if (lines.length <= count) return lines;
-  return [`… ${counted(lines.length - count + 1, 'earlier event')}`, ...lines.slice(1 - count)];
+  const lineOf = ({ atMs, text }: SummaryEvent) => `${exactTimeOfDay(atMs)}  ${maskPasswords(text)}`;
+  const sorted = events.toSorted((a, b) => a.atMs - b.atMs);
+  if (sorted.length <= count) return sorted.map(lineOf);
+
+  const latest = sorted.slice(1 - count);
+  const crash = sorted.findLast(({ isCrash }) => isCrash);
+  const chosen = crash === undefined || latest.includes(crash) ? latest : [crash, ...latest.slice(1)];
+  return [`… ${counted(sorted.length - chosen.length, 'earlier event')}`, ...chosen.map(lineOf)];
 }
 
 /** The error of a crash is kept, even if a long stack trace follows it. */
-function outputLines({ name, lines, hasCrashed }: SummaryOutput, count: number): readonly string[] {
+function outputLines({ name, lines, isEtcd, hasCrashed }: SummaryOutput, count: number): readonly string[] {
   const last = lines.slice(-count);
   const error = hasCrashed && lines.length > count ? crashErrorOf(lines) : undefined;
   const chosen = error === undefined || last.includes(error) ? last : [error, ...last.slice(1)];
-  return chosen.map((line) => `${name} | ${readableLine(maskPasswords(line))}`);
+  return chosen.map((line) => `${name} | ${readableLine(maskPasswords(line), isEtcd)}`);
 }

@@ -10,7 +10,7 @@ export function milliseconds(time: Time, option: string): number {
 
 /** Does the same for a time that may be negative. */
 export function signedMilliseconds(time: Time, option: string): number {
-  if (isDuration(time)) return signedMilliseconds(time.total('milliseconds'), option);
+  if (isDuration(time)) return signedMilliseconds(totalMs(time, option), option);
   const parsed = typeof time === 'string' ? parseDuration(time) : null;
   const ms = typeof time === 'number' ? time : parsed?.ok === true ? Number(parsed.value / 1_000_000n) : Number.NaN;
   if (!Number.isFinite(ms)) throw wrongTime(time, option);
@@ -20,6 +20,15 @@ export function signedMilliseconds(time: Time, option: string): number {
 /** Recognizes a `Temporal.Duration` by its method, so that one from a polyfill counts too. */
 export function isDuration(value: unknown): value is Extract<Time, object> {
   return typeof value === 'object' && value !== null && 'total' in value && typeof value.total === 'function';
+}
+
+function totalMs(duration: Extract<Time, object>, option: string): number {
+  try {
+    return duration.total('milliseconds');
+  } catch (error) {
+    // Weeks, months and years have no fixed length.
+    throw error instanceof RangeError ? wrongTime(duration, option) : error;
+  }
 }
 
 function wrongTime(time: Time, option: string): TypeError {

@@ -9,6 +9,15 @@ it('a Temporal.Duration is a time', () => {
   expect(milliseconds(duration, 'within')).toBe(1_500);
 });
 
+it('a Temporal.Duration of months is refused with the name of its option', () => {
+  const months = {
+    total() {
+      throw new RangeError('a starting point is required for months');
+    },
+  };
+  expect(() => milliseconds(months, 'within')).toThrow(/^within: expected milliseconds/);
+});
+
 it('a Temporal.Duration is refused inside flags', async () => {
   const options: object = { flags: { 'election-timeout': duration } };
   await expect(openCluster(options, () => {})).rejects.toThrow('flags.election-timeout: a Temporal.Duration');

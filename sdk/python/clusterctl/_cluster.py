@@ -209,7 +209,7 @@ def _check_flags(flags: Mapping[str, object]) -> None:
         if isinstance(value, timedelta):
             raise ClusterError(
                 f"flags.{name}: a timedelta is ambiguous, because the flags of etcd differ in their units: "
-                'pass a number such as 1000, or a string such as "5s"',
+                'pass the value as etcd takes it, such as 1000 for election-timeout, or "5s" for grpc-keepalive-timeout',
                 "bad-request",
             )
 

@@ -2,10 +2,14 @@
 
 from collections.abc import Generator, Iterator, Mapping
 from typing import Any
+from weakref import WeakKeyDictionary
 
 import pytest
 
 from . import Cluster, ClusterError
+
+# A test's `funcargs` lack the cluster if a fixture that needs it has failed, and after `getfixturevalue`.
+_own_clusters: "WeakKeyDictionary[pytest.Item, Cluster]" = WeakKeyDictionary()
 
 
 @pytest.fixture
@@ -24,6 +28,7 @@ def etcd_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         if parameter is not None and not isinstance(parameter, Mapping):
             text = f"etcd_cluster ignores a parameter of type {type(parameter).__name__}"
             cluster.call("warn", code="dropped-option", text=f'{text}: pass a dict such as {{"members": 5}}')
+        _own_clusters[request.node] = cluster
         yield cluster
 
 
@@ -76,6 +81,8 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
         return
     # Several fixtures may return the same cluster.
     names = {value: name for name, value in getattr(item, "funcargs", {}).items() if isinstance(value, Cluster)}
+    if item in _own_clusters:
+        names[_own_clusters[item]] = "etcd_cluster"
     for cluster, name in names.items():
         try:
             lines = cluster.summary()

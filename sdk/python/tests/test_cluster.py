@@ -59,6 +59,18 @@ def test_failure_shows_the_summary(pytester: pytest.Pytester) -> None:
     assert output.str().count("Summary of ") == 1
 
 
+def test_summary_needs_no_argument_of_the_test(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile("""
+        import pytest
+        pytestmark = pytest.mark.etcd_cluster(members=1)
+        @pytest.fixture
+        def app(etcd_cluster): raise RuntimeError('the application did not start')
+        def test_setup(app): pass
+        def test_dynamic(request): assert not request.getfixturevalue('etcd_cluster')
+    """)
+    assert pytester.runpytest_subprocess().stdout.str().count("Summary of etcd_cluster") == 2
+
+
 @pytest.mark.etcd_cluster(members=3, tls=True)
 @pytest.mark.parametrize("etcd_cluster", [{"members": 1}], indirect=True)
 def test_indirect_parameter_overrides_the_marker(etcd_cluster: Cluster) -> None:
