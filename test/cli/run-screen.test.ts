@@ -13,8 +13,8 @@ it('sums a run up, and names the command for its output only if that was kept', 
   expect(summaryOf(nothingRuns, null)).toMatch(/^clusterctl: ran [^,]+\n$/);
 });
 
-it('leaves only the words of a log record in JSON, and no colours', () => {
+it("leaves only the words of etcd's log record in JSON, and no colours", () => {
   const record = { level: 'fatal', ts: 'now', msg: 'cannot listen', error: 'address in use', stacktrace: 'main.go' };
-  expect(readableLine(JSON.stringify(record))).toBe('fatal: cannot listen: address in use');
-  expect(readableLine('\x1b[31m{"port":1}\x1b[m')).toBe('{"port":1}');
+  expect(readableLine(JSON.stringify(record), true)).toBe('fatal: cannot listen: address in use');
+  expect(readableLine('\x1b[31m{"port":1}\x1b[m', false)).toBe('{"port":1}');
 });
