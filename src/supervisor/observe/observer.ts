@@ -43,6 +43,8 @@ export interface RoleListener {
   onSample(sample: RoleSample): void;
   /** The process has exited, is suspended, or has left its cluster. It reports nothing until it is awake again. */
   onAsleep(process: string): void;
+  /** It first gets the last sample of each member that is awake, because a fault may precede the next one. */
+  readonly needsLastSamples?: true;
 }
 
 /** The interval between two polls of etcds that do not report by themselves. */
@@ -69,6 +71,7 @@ export class Observer {
   #processes: () => readonly ObservedProcess[] = () => [];
   #remote: readonly RemoteMember[] = [];
   readonly #members = new Map<string, MemberSource>();
+  readonly #lastSamples = new Map<string, RoleSample>();
   readonly #roleListeners = new Set<RoleListener>();
   readonly #usage = new UsageMeter(tickMs);
   /** The members that are suspended. */
@@ -176,6 +179,7 @@ export class Observer {
 
   /** Reports leadership claims until the returned function is called. Meanwhile etcds are polled at every tick. */
   followRoles(listener: RoleListener): () => void {
+    if (listener.needsLastSamples) for (const sample of this.#lastSamples.values()) listener.onSample(sample);
     this.#roleListeners.add(listener);
     this.#pace();
     return () => {
@@ -389,11 +393,14 @@ export class Observer {
 
   #asleep(name: string): void {
     this.#events.forget(name, Date.now());
+    this.#lastSamples.delete(name);
     for (const listener of this.#roleListeners) listener.onAsleep(name);
   }
 
   #sampled(sample: RoleSample): void {
-    if (!this.#paused.has(sample.process)) for (const listener of this.#roleListeners) listener.onSample(sample);
+    if (this.#paused.has(sample.process)) return;
+    this.#lastSamples.set(sample.process, sample);
+    for (const listener of this.#roleListeners) listener.onSample(sample);
   }
 
   #addDeclared(name: string, membership: Membership): DeclaredMember {

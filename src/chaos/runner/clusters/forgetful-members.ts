@@ -24,6 +24,7 @@ export class ForgetfulMembers {
   constructor(observer: Pick<Observer, 'follow' | 'followRoles'>) {
     this.#leaves = [
       observer.followRoles({
+        needsLastSamples: true,
         onSample: (sample) => this.#onSample(sample),
         onAsleep() {},
       }),

@@ -55,6 +55,7 @@ function followTerms(tally: TermTally, context: TermContext): readonly (() => vo
       },
     }),
     observer.followRoles({
+      needsLastSamples: true,
       onSample(sample) {
         if (!members.some(({ name }) => name === sample.process) || isLosingData(sample.process)) return;
         tally.onSample({ ...sample, heardMs: fromUptimeMs(sample.heardMs) });
