@@ -29,7 +29,7 @@ export function lateSequencesText(drivers: readonly Driver[], deadline: Deadline
 export function crowdedText(drivers: readonly Driver[], deadline: Deadline, jobs: number): string | null {
   const neededMs = sequencesMs(drivers) / jobs;
   if (neededMs <= deadline.leftMs() || deadline.leftMs() < deadline.elapsedMs()) return null;
-  const enoughMs = roundedUp(deadline.elapsedMs() + safetyFactor * neededMs);
+  const enoughMs = enoughMsOf(drivers, deadline, neededMs);
   return `the election sequences will not fit into the time: shorten the election timeout of your Raft, or search with --for ${forText(enoughMs)}`;
 }
 
