@@ -93,7 +93,8 @@ async function runEngine(search: Search): Promise<Exploration> {
   const first = kinds.filter((kind) => !later.includes(kind));
   for (const { survey } of first) if (survey !== undefined) request.listener.watch(() => survey);
   const phases = await phasesOf(first);
-  const saved = new SavedFindings(request.out, request.subject);
+  // Scenarios are written from the lab's subject, which has the checks that the first run has added for a cluster.
+  const saved = new SavedFindings(request.out, search.lab.subject);
   const engine = new SearchEngine({
     ...search,
     phases,

@@ -1,4 +1,6 @@
 /** The checks of a Raft and `until: failover`, on real processes. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { fileRaft } from './file-raft.ts';
 import { chaosProject } from './project.ts';
@@ -13,7 +15,7 @@ it.for([
   ],
   [
     'forgets-term',
-    'steps: [{ wait: 1s }, { fault: kill all, for: 200ms }, { wait: 1h }]\nexpect: { monotonicTerms: true }',
+    'steps: [{ fault: kill all, for: 200ms }, { wait: 1h }]\nexpect: { monotonicTerms: true }',
     /kv.1 led term 5, and later led term 1/,
   ],
 ] as const)(
@@ -38,4 +40,13 @@ steps:
   const output = await chaos('run s.yaml', 0);
   expect(output).toMatch(/kv.2 leads after[\s\S]*all members have caught up/);
   expect(output).toMatch(/warning: --env VERSION does not change RELEASE/);
+});
+
+it('a second search knows the finding of a Raft, whose scenario has added checks', {
+  timeout: 300_000,
+}, async (test) => {
+  const files = { ...fileRaft(), 's.yaml': `${head}explore: { only: [kill all], hold: 1s }` };
+  const { folder, chaos } = chaosProject(test, files, { BUG: 'forgets-term' });
+  for (let search = 1; search <= 2; search++) await chaos('explore s.yaml --jobs 1 --for 2m --max-findings 1', 1);
+  expect(readdirSync(join(folder, 'found'))).toHaveLength(1);
 });
