@@ -10,9 +10,7 @@ import type { StepContext } from '../context/step-context.ts';
 import { pause } from '../waits.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
 
-/**
- * A recheck precedes the heal by a fifth of the fault's duration, within these bounds, or more if the check was slow.
- */
+/** The bounds of `recheckLeadMs` for a quick check. */
 const leadMinMs = 750;
 const leadMaxMs = 2_000;
 /** It is given up this long before the heal, while the fault is certain to be active. */
@@ -66,7 +64,7 @@ export class Rechecks {
       const pending = { ...question, step, under, answeredMs: this.#context.clock.monotonicMs(), asking: null };
       const { fromMs = 0, toMs = 0 } = step.answers[at]?.when ?? {};
       const leftMs = step.healsMs - this.#context.clock.monotonicMs();
-      const leadMs = Math.max(leadMinMs + 2 * (toMs - fromMs), Math.min(leadMaxMs, leftMs / 5));
+      const leadMs = recheckLeadMs(question.expect, toMs - fromMs, leftMs);
       if (leftMs <= leadMs) continue;
       this.#pending.add(pending);
       if (Number.isFinite(leftMs)) this.#timed.push(this.#askLast(pending, leftMs - leadMs));
@@ -142,6 +140,16 @@ export class Rechecks {
     // Expected success also holds under fewer faults. An expected failure may need them all.
     return active.every(({ isFlapping }) => !isFlapping) && (!expectsHarm || active.length === under.length);
   }
+}
+
+/**
+ * Returns by how much a recheck precedes the heal: a fifth of the fault's remaining time, or more if the check was slow.
+ * Writes get half of that time, because one may take 1.5 s before it counts as refused. Example: with 4.5 s left, a URL
+ * gets 0.9 s, and the majority 2 s.
+ */
+export function recheckLeadMs({ checks }: StepExpectations, tookMs: number, leftMs: number): number {
+  const share = checks.length === 0 ? 1 / 2 : 1 / 5;
+  return Math.max(leadMinMs + 2 * tookMs, Math.min(leadMaxMs, leftMs * share));
 }
 
 /** Splits expectations, in the order of their results. */
