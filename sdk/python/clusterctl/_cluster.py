@@ -209,7 +209,8 @@ def _check_flags(flags: Mapping[str, object]) -> None:
         if isinstance(value, timedelta):
             raise ClusterError(
                 f"flags.{name}: a timedelta is ambiguous, because the flags of etcd differ in their units: "
-                'pass the value as etcd takes it, such as 1000 for election-timeout, or "5s" for grpc-keepalive-timeout',
+                "pass the value as etcd takes it, "
+                'such as 1000 for election-timeout, or "5s" for grpc-keepalive-timeout',
                 "bad-request",
             )
 

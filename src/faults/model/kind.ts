@@ -149,6 +149,8 @@ export interface Traits<C extends Command, Tools> {
   admit?(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Outcome;
   /** Resolves to a clause for everything that the fault misses. The clauses become a part of its text. */
   gaps?(plan: Plan<C>, tools: Tools): Promise<readonly string[]>;
+  /** The fault is over at once, but the connections that it has hit stay under its effect. */
+  readonly staysInEffect?: true;
 }
 
 interface ProcessEffects<C extends Command> {
@@ -168,8 +170,6 @@ interface ProcessEffects<C extends Command> {
   explainsExit?(exit: { readonly isMember: boolean; readonly isHealed: boolean }, command: C): boolean;
   /** The fault suspends and resumes its process all the time, which must not be shown as paused. */
   readonly isSuspending?: true;
-  /** The fault is over at once, but the connections that it has hit stay under its effect. */
-  readonly staysInEffect?: true;
   /** The fault is healed before others, because its member cannot be told to lift them until then. */
   readonly healsFirst?: true;
   /** The member carries out the fault itself, and could not lift it after becoming another kind of etcd. */
