@@ -42,7 +42,7 @@ export class Findings {
   /** The other findings. */
   readonly #byCause = new Map<string, FindingRecord>();
   readonly #confirming = new Map<string, Promise<unknown>>();
-  /** For each cause that is being confirmed, the first other sighting of it. */
+  /** For each cause that is being confirmed, the first other sighting of it, if possible one that is not marginal. */
   readonly #rivals = new Map<string, Sighting>();
 
   constructor(options: FindingsOptions) {
@@ -96,7 +96,9 @@ export class Findings {
 
   async #blame(sighting: Sighting): Promise<Result<Blame, string>> {
     const cause = this.#causeOf(sighting);
-    if (this.#confirming.has(cause) && !this.#rivals.has(cause)) this.#rivals.set(cause, sighting);
+    const rival = this.#rivals.get(cause);
+    if (this.#confirming.has(cause) && (rival === undefined || this.#isSturdier(sighting, rival)))
+      this.#rivals.set(cause, sighting);
     while (this.#confirming.has(cause)) await this.#confirming.get(cause);
     const known = this.#reportedLike(sighting);
     if (known !== undefined && this.#explains(known.failure, sighting)) {
@@ -200,10 +202,15 @@ export class Findings {
     this.#rivals.delete(cause);
     const failure = await confirm(sighting, repeater);
     const rival = this.#rivals.get(cause);
-    const isSturdy = failure.failures === failure.runs && !repeater.phase.shrinking.isMarginal?.(failure);
-    if (!rival?.trial.length || isSturdy || !repeater.hasTime()) return failure;
+    if (!rival?.trial.length || !repeater.hasTime()) return failure;
+    if (failure.failures === failure.runs && !this.#isSturdier(rival, failure)) return failure;
     const other = await confirm(rival, repeater);
     return other.isRepeated && isAsReliable(other, failure) ? other : failure;
+  }
+
+  #isSturdier(sighting: Sighting, other: Sighting | Failure): boolean {
+    const { shrinking } = this.#options.phase;
+    return shrinking.isMarginal?.(other) === true && !shrinking.isMarginal(sighting);
   }
 
   /** Finishes the draft of `cause`, unless shrinking has shown that another finding stands for the failure. */

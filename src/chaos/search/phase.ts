@@ -89,7 +89,10 @@ export interface Shrinking<Move> {
   readonly isDeterministic?: true;
   /** Returns a key that is equal for failures that probably have one cause, then the keys of more general causes. */
   causesOf(symptom: Symptom, trial: readonly Move[]): readonly [string, ...string[]];
-  /** Whether a failure may depend on the speed of the machine. Another trial with the same cause is then preferred. */
+  /**
+   * Whether a failure may depend on the speed of the machine. Another trial with the same cause is then preferred, and
+   * the scenario keeps `rounds`.
+   */
   isMarginal?(failure: Pick<Failure<Move>, 'trial' | 'symptom'>): boolean;
   /** Replaces `filter`, if a move refers to its neighbour. */
   subset?(trial: readonly Move[], keeps: (at: number) => boolean): readonly Move[];

@@ -55,7 +55,7 @@ export function writeFinding(
   const additions = {
     ...findingScript(failure, phase),
     seed: failure.ran.result.seed,
-    rounds: roundsFor(failure),
+    rounds: roundsFor(failure, phase),
     ...headingOf(finding, subject, causeLine(failure, phase)),
   };
   // A full disk or a kill must not destroy the last form.
@@ -72,10 +72,12 @@ export function removeScenario({ file, isKnown }: Finding): void {
 
 /**
  * Returns how often a scenario that fails only sometimes must pass, so that luck explains that in under 5% of the cases.
- * A missing repetition counts as passed, so a failure that was seen once gets 8 rounds.
+ * A missing repetition counts as passed, so a failure that was seen once gets 8 rounds. A marginal failure counts as
+ * having passed at least once, because its repetitions ran beside other trials and a replay runs alone.
  */
-export function roundsFor({ runs, failures }: Pick<Failure, 'runs' | 'failures'>): number | undefined {
-  const rate = failures / Math.max(runs, runsWanted);
+export function roundsFor(failure: Failure, { shrinking }: Phase): number | undefined {
+  const runs = Math.max(failure.runs, runsWanted);
+  const rate = Math.min(failure.failures, shrinking.isMarginal?.(failure) ? runs - 1 : runs) / runs;
   return rate < 1 ? Math.ceil(Math.log(0.05) / Math.log(1 - rate)) : undefined;
 }
 

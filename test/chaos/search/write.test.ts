@@ -37,6 +37,8 @@ it('a scenario has rounds until its repetitions have replaced it', async () => {
   const { write, files } = await folderWithEarlierFinding();
   const draft = write(1);
   expect(files()).toEqual({ 'web-1.yaml': 'earlier', 'web-2.yaml': expect.stringContaining('rounds: 8') });
+  write(2, draft);
+  expect(files()['web-2.yaml']).toContain('rounds: 3');
   write(3, draft);
   expect(files()).toEqual({ 'web-1.yaml': 'earlier', 'web-2.yaml': expect.not.stringContaining('rounds') });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { PowerPhase } from '../../../src/chaos/phases/power/power-phase.ts';
-import { type CheckReport, moment } from '../../../src/chaos/result/result.ts';
-import { roundsFor } from '../../../src/chaos/search/write.ts';
+import { type CheckReport, type FaultPeriod, moment } from '../../../src/chaos/result/result.ts';
+import type { Script } from '../../../src/chaos/search/lab.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { membersOf } from '../runner/clusters/fake-cluster.ts';
 import { type Defect, simulateRaftSearch } from './simulated-raft-search.ts';
@@ -73,12 +73,33 @@ describe('a stale read under a fault', () => {
   });
 });
 
-it.each([
-  [3, undefined],
-  [2, 3],
-  [1, 8],
-])('a finding that failed in %i of 3 runs gets rounds: %s', (failures, rounds) => {
-  expect(roundsFor({ runs: 3, failures })).toBe(rounds);
+describe('the scenario of a finding', () => {
+  const inSequence = (words: string, steps: string) => (steps.includes(words) ? [lostWrite] : []);
+  const underFault = (words: string, faults: readonly FaultPeriod[]) =>
+    faults.some(({ command }) => command === words) ? [lostWrite] : [];
+
+  it('keeps rounds after 3 of 3 if it is a sequence, whose timing differs on an idle machine', async () => {
+    const sequence = await simulateRaftSearch((_, { steps }) => inSequence('has been deposed', steps));
+    const plain = await simulateRaftSearch((faults) => underFault('pause leader', faults));
+    expect([sequence.findings, plain.findings]).toMatchObject([[{ failures: 3 }], [{ failures: 3 }]]);
+    expect([...sequence.files.values(), ...plain.files.values()].map(({ rounds }) => rounds)).toEqual([3, undefined]);
+  });
+
+  it('stays with the first of two sequences that always fail alike', async () => {
+    const { runs, findings } = await simulateRaftSearch((_, { steps }) => inSequence('"sequence"', steps));
+    expect(findings).toMatchObject([{ faults: 'sequence comeback', failures: 3 }]);
+    expect(runs.filter(({ purpose }) => purpose === 'repetition')).toHaveLength(2);
+  });
+
+  it('has a single fault in place of a sequence, if both always fail alike', async () => {
+    const defect: Defect = (faults, { steps }) =>
+      steps.includes('"sequence"') ? inSequence('away during many writes', steps) : underFault('pause leader', faults);
+    // Both trials run at once, and the sequence fails first.
+    const durationMsOf = ({ steps }: Script) => (steps.some((step) => 'sequence' in step) ? 20_000 : 30_000);
+    const { findings, prints } = await simulateRaftSearch(defect, { jobs: 3, durationMsOf });
+    expect(prints[0]?.faults).toBe('sequence comeback');
+    expect(findings).toMatchObject([{ faults: 'pause leader, until a failover', failures: 3 }]);
+  });
 });
 
 describe('the time of a search', () => {

@@ -15,6 +15,7 @@ import { findingScript } from '../../../src/chaos/search/saved-findings.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
 import { Violations } from '../../../src/chaos/search/violations.ts';
+import { roundsFor } from '../../../src/chaos/search/write.ts';
 import { readSequences } from '../../../src/chaos/sequence-files.ts';
 import type { ClusterTraits } from '../../../src/supervisor/config/clusters.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
@@ -62,7 +63,7 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
   const lines: { text: string; atMs: number }[] = [];
   const saves: (Finding & { atMs: number })[] = [];
   const prints: (Finding & { atMs: number })[] = [];
-  const files = new Map<string, Script>();
+  const files = new Map<string, Script & { rounds: number | undefined }>();
   let current: Script['consistency'] = 'linearizable';
 
   const violations = new Violations();
@@ -141,7 +142,7 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
       save(failure, of, previous) {
         const finding = findingOf(failure, of, (name) => previous?.file ?? `${name}-${saves.length + 1}`);
         saves.push({ ...finding, atMs: deadline.elapsedMs() });
-        files.set(finding.file, findingScript(failure, of));
+        files.set(finding.file, { ...findingScript(failure, of), rounds: roundsFor(failure, of) });
         return finding;
       },
       found: (finding) => prints.push({ ...finding, atMs: deadline.elapsedMs() }),

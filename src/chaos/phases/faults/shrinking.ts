@@ -15,10 +15,13 @@ export function faultShrinking(known: ReadonlyMap<string, FaultChoice>): Shrinki
   return {
     milder,
 
-    /** Whether a lease expires or an event is missed in a restart of etcd depends on how fast the members start. */
+    /**
+     * The faults of a sequence or a storm last only until the members have reacted. Whether a lease expires or an event
+     * is missed in a restart of etcd depends on how fast the members start.
+     */
     isMarginal: ({ trial, symptom }) =>
-      symptom.type === 'promise' &&
-      trial.every((move) => move.type === 'fault' && move.choice.sample === samples.killAll && move.ms <= shortMs),
+      trial.some((move) => move.type !== 'fault') ||
+      (symptom.type === 'promise' && trial.length > 0 && trial.every(isShortRestart)),
 
     /** A failure that also occurs without data loss is unrelated to the data that a trial discards. */
     causesOf(symptom: Symptom, trial: Trial): readonly [string, string] {
@@ -40,6 +43,10 @@ export function faultShrinking(known: ReadonlyMap<string, FaultChoice>): Shrinki
       return plain.some((fault, at) => fault !== trial[at]) ? [plain] : [];
     },
   };
+}
+
+function isShortRestart(move: Move): boolean {
+  return move.type === 'fault' && move.choice.sample === samples.killAll && move.ms <= shortMs;
 }
 
 /** Halves a time for as long as a quarter would do. A time that is just long enough would fail only now and then. */
