@@ -142,7 +142,7 @@ export class ProgressCheck implements Check {
     }
   }
 
-  /** Call this when a wait has timed out. The load then rests until the try ends. */
+  /** One examination, at once. The load then rests until the try ends. */
   async examine(interrupted = this.#context.interrupted, sparesLeader = () => false): Promise<Examined> {
     if (this.#limits === undefined) return 'unknown';
     const { catchUpMs, electionMs } = this.#limits;

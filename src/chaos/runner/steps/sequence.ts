@@ -24,7 +24,7 @@ export interface SequenceTools {
     'electionMs' | 'measuredElectionMs' | 'members' | 'standings' | 'until' | 'untilConnected' | 'requests'
   >;
   readonly around: AroundSequence;
-  readonly progress: Pick<ProgressCheck, 'examine' | 'watch'>;
+  readonly progress: Pick<ProgressCheck, 'watch'>;
   /** Returns a function that says why the members have not caught up, or null. */
   caughtUp(): (now: Observation) => string | null;
   /** Carries out the steps of one try. Resolves to the step that has not reached its state, or to null. */
@@ -174,18 +174,21 @@ async function measureFailover({ context, members, progress }: SequenceTools): P
   const startMs = fromUnixMs(cut.value.faults[0]?.injectedMs ?? context.clock.now(), context.clock);
   const { hint } = cut.value;
   let terms = 0;
-  const replaced =
-    hint === undefined
-      ? await members.until(failoverTimeoutMs, async (standings) => {
-          const successor = newestLeader(standings) ?? '';
-          terms = (standings.get(successor)?.term ?? 0) - (before.get(leader ?? '')?.term ?? 0);
-          return others.includes(successor)
-            ? null
-            : { text: `nobody had replaced ${leader}, so the election timeout is unknown`, isFinal: false };
-        })
-      : err(hint);
-  const tookMs = context.clock.monotonicMs() - startMs;
-  if (!replaced.ok && hint === undefined) await progress.examine().finally(() => members.requests.end());
+  let tookMs = 0;
+  const untilReplaced = async () => {
+    const replacing = members.until(failoverTimeoutMs, async (standings) => {
+      const successor = newestLeader(standings) ?? '';
+      terms = (standings.get(successor)?.term ?? 0) - (before.get(leader ?? '')?.term ?? 0);
+      tookMs = context.clock.monotonicMs() - startMs;
+      return others.includes(successor)
+        ? null
+        : { text: `nobody had replaced ${leader}, so the election timeout is unknown`, isFinal: false };
+    });
+    const succeeds = replacing.then(({ ok }) => ok);
+    await progress.watch(succeeds, failoverTimeoutMs, null, 'leader').finally(() => members.requests.end());
+    return replacing;
+  };
+  const replaced = hint === undefined ? await untilReplaced() : err(hint);
   const healed = await faults.execute({ type: 'heal', ids: cut.value.faults.map(({ id }) => id) });
   if (!replaced.ok) return replaced;
   const isOfEtcd = observer.observation().processes.some((process) => process.name === leader && isEtcd(process));

@@ -37,7 +37,7 @@ type Single = Exclude<Task, { type: 'list' | 'parallel' | 'sequence' }>;
 interface Steering {
   readonly members: MemberSteps;
   readonly around: AroundSequence;
-  readonly progress: Pick<ProgressCheck, 'examine' | 'watch'>;
+  readonly progress: Pick<ProgressCheck, 'watch'>;
 }
 
 interface StepTools extends Partial<Pick<FaultStepTools, 'aroundFault' | 'failovers'>> {

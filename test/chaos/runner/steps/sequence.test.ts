@@ -7,7 +7,7 @@ import { shareWrites, type WriteOptions } from '../../../../src/chaos/load/chose
 import type { MemberClient } from '../../../../src/chaos/runner/clusters/member-requests.ts';
 import { MemberSteps } from '../../../../src/chaos/runner/clusters/member-steps.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
-import type { Examined } from '../../../../src/chaos/runner/steps/progress-check.ts';
+import type { Examined, ProgressCheck } from '../../../../src/chaos/runner/steps/progress-check.ts';
 import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
 import { scheduleOf } from '../../../../src/chaos/scenario/schedule.ts';
 import type { Link } from '../../../../src/faults/model/link-backend.ts';
@@ -56,6 +56,7 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
   let cuts = 0;
   const cluster = new FakeCluster();
   const { clock } = cluster;
+  const startMs = clock.now();
   cluster.elect('a');
   const log: string[] = [];
   const results = [...victories];
@@ -135,9 +136,12 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
   const said: string[] = [];
   const progress = { begin() {}, end() {}, check() {}, say: (sentence: string) => void said.push(sentence) };
   const aroundFault = <T>(_: FaultCommand, run: () => Promise<T>) => waiting('wait for the workload')(run);
-  const examine = async () => examined.shift() ?? 'unknown';
-  const watch = async (succeeds: Promise<boolean>) => ((await succeeds) ? 'unknown' : examine());
-  const steering = { members, progress: { examine, watch }, around: waiting('wait for the workload') };
+  const watched: { atMs: number; withinMs: number; awaited: string | undefined }[] = [];
+  const watch: ProgressCheck['watch'] = async (succeeds, withinMs, _, awaited) => {
+    watched.push({ atMs: clock.now() - startMs, withinMs, awaited });
+    return (await succeeds) ? 'unknown' : (examined.shift() ?? 'unknown');
+  };
+  const steering = { members, progress: { watch }, around: waiting('wait for the workload') };
   const steps = new StepRunner(context, progress, { aroundFault, steering });
   let isDone = false;
   const done = steps
@@ -148,7 +152,7 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
   for (; !isDone; await new Promise(setImmediate)) await clock.advance(50);
   await done;
   const unpassed = steps.results.filter(({ outcome }) => outcome !== 'passed');
-  return { log, said, results: steps.results, unpassed, recoveryWaits, writes, requests };
+  return { watched, log, said, results: steps.results, unpassed, recoveryWaits, writes, requests };
 }
 
 function sendUnanswered(
@@ -300,8 +304,12 @@ it('repeats awaited writes within the try if the members were only slow', async 
 
 it('examines the members if nobody replaces the leader while the election timeout is measured', async () => {
   const examined: Examined[] = ['unknown'];
-  await play(elect, { failsOver: false, examined });
+  const { watched } = await play(elect, { failsOver: false, examined });
   expect(examined).toEqual([]);
+  // An examination that began after the timeout would let the members go without a leader for twice the limit.
+  const election = watched.find(({ awaited }) => awaited === 'leader');
+  expect(election?.withinMs).toBe(30_000);
+  expect(election?.atMs).toBeLessThan(10_000);
 });
 
 it('sends the writes after the unfinished transfer of transfer.yaml to a member that was elected meanwhile', async () => {
