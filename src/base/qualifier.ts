@@ -141,7 +141,7 @@ const table = {
   },
   crash: {
     level: 'warning',
-    meaning: 'a process has crashed, and no fault caused it; a scenario fails instead',
+    meaning: 'a process has exited and was not restarted, or keeps crashing; a scenario fails instead',
     remedy: 'read the log of the process',
   },
   'no-effect': {
@@ -167,13 +167,13 @@ const table = {
     level: 'warning',
     isOfSteps: true,
     meaning: 'two waits for a new leader have passed on one election',
-    remedy: 'cause the second election with a `fault` step',
+    remedy: 'cause the second election with a fault, or wait for `leader`',
   },
   'passed-after-fault': {
     level: 'warning',
     isOfSteps: true,
     meaning:
-      'an `etcdctl` step, an `expect` or a wait for a new leader began under a timed fault, and succeeded only after it',
+      '[a check](generated/check-timing.md), such as an `expect` or a wait for a leader, began under a timed fault, and succeeded only after that fault',
     remedy: 'drop `for`, and heal after the check',
   },
   'outlasted-fault': {
@@ -185,8 +185,15 @@ const table = {
   'gap-ended-by-heal': {
     level: 'warning',
     isOfSteps: true,
-    meaning: '`leaderless` or `writeGap` has held only because a fault ended, although a quorum was left',
-    remedy: 'let the fault last longer than the limit',
+    meaning:
+      'a probe, `leaderless` or `writeGap` has kept its limit only because a fault ended, although a quorum or a standby was left',
+    remedy:
+      'for a probe, add `{ wait: recovered }` before the heal; otherwise let the fault last longer than the limit',
+  },
+  'no-successor': {
+    level: 'warning',
+    meaning: 'no other member took over from the leader, in a step with `until: failover` or in any trial of a search',
+    remedy: 'let something promote a standby, or hold the fault for longer',
   },
   'fault-already-over': {
     level: 'warning',
@@ -341,7 +348,7 @@ export function underPolicy(items: readonly Qualifier[], { acceptWarnings }: War
   );
 }
 
-export function preventsPass({ level, code }: Qualifier, policy: WarningPolicy): boolean {
+export function preventsPass({ level, code }: Pick<Qualifier, 'level' | 'code'>, policy: WarningPolicy): boolean {
   if (level === 'warning') return policy.failOnWarnings && !policy.acceptWarnings.includes(code);
   return level === 'blocker';
 }

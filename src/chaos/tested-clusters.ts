@@ -52,15 +52,21 @@ export function mainRafts(participants: readonly Participant[]): readonly string
   );
 }
 
-/** Returns the members of the Raft that a sequence steers: the only cluster that the word `leader` is about. */
-export function steerableRaft<P extends Participant>(participants: readonly P[]): Result<readonly P[], string> {
+/** Returns the members that the step `names` chooses from: the only cluster that the word `leader` is about. */
+export function nameableCluster<P extends Participant>(participants: readonly P[]): Result<readonly P[], string> {
   const declared = declaredClusters(participants);
   if (declared.length > 1)
     return err(`this requires a single declared cluster, but the run has ${declared.join(', ')}`);
   const members = participants.filter(({ cluster }) => cluster === (declared[0] ?? etcdCluster));
   if (members.some(isRemoteMember)) return err('this requires members that run on this machine');
-  return isRaft(members)
-    ? ok(members)
+  return members.length > 0 ? ok(members) : err('this requires etcd or a declared cluster');
+}
+
+/** Returns the members of the Raft that a sequence steers. */
+export function steerableRaft<P extends Participant>(participants: readonly P[]): Result<readonly P[], string> {
+  const members = nameableCluster(participants);
+  return !members.ok || isRaft(members.value)
+    ? members
     : err('this requires a Raft, which is etcd or a declared cluster with three or more members that report terms');
 }
 

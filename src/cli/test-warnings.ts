@@ -3,6 +3,7 @@
 import { isWarning } from '../base/notice.ts';
 import { preventsPass, type Qualifier, type WarningPolicy } from '../base/qualifier.ts';
 import { historyClock } from '../chaos/clock.ts';
+import { isWaitState } from '../chaos/runner/faults/check-timing.ts';
 import { TestJudge } from '../chaos/runner/test-judge.ts';
 import type { Report } from '../run/report.ts';
 import type { Run } from '../run/run.ts';
@@ -31,11 +32,15 @@ export class TestWarnings {
     );
     run.ending.addEventListener('abort', () => judge.close());
     const waits: Promise<readonly Qualifier[]>[] = [];
-    run.onWaitedForLeader = (tookMs) =>
-      void waits.push(judge.judge({ type: 'succeeded', name: 'the wait for a new leader', tookMs }));
+    run.onWaited = ({ state, waitedMs: tookMs, members, clusters }) => {
+      if (isWaitState(state))
+        waits.push(judge.judge({ type: 'succeeded', check: `wait ${state}`, tookMs, members, clusters }));
+    };
     return async () => {
       for (const item of (await Promise.all(waits)).flat()) this.report(item);
-      for (const item of await judge.judge({ type: 'ended' })) this.report(item);
+      const awaitsRestarts = preventsPass({ level: 'warning', code: 'crash' }, this.#policy);
+      const onWait = (name: string) => complain(`${name} has crashed and was restarted: waiting until it stays up`);
+      for (const item of await judge.judge({ type: 'ended', awaitsRestarts }, onWait)) this.report(item);
     };
   }
 

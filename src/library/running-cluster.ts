@@ -146,20 +146,18 @@ export class RunningCluster implements Cluster {
 
   async leader(options: WaitOptions = {}): Promise<Leader> {
     this.#warnings.ofUnknown('leader()', options, { within: true });
-    return this.#leaderIn(await this.#until('leader', options));
+    return this.#leaderIn(await this.#judgedWait('leader', options));
   }
 
   async newLeader(options: WaitOptions = {}): Promise<Leader> {
     this.#warnings.ofUnknown('newLeader()', options, { within: true });
-    const startMs = monotonicMs();
-    const observation = await this.#until('new-leader', options);
-    await this.#judge({ type: 'succeeded', name: 'the wait for a new leader', tookMs: monotonicMs() - startMs });
+    const observation = await this.#judgedWait('new-leader', options);
     return this.#leaderIn(withNewLeader(observation)[0] ?? observation);
   }
 
   async caughtUp(options: WaitOptions = {}): Promise<void> {
     this.#warnings.ofUnknown('caughtUp()', options, { within: true });
-    await this.#until('caught-up', options);
+    await this.#judgedWait('caught-up', options);
   }
 
   async log(target: Target): Promise<string> {
@@ -353,12 +351,7 @@ export class RunningCluster implements Cluster {
     try {
       const result = await block();
       if (facts?.healsMs != null)
-        await this.#judge({
-          type: 'succeeded',
-          name: 'the block of during',
-          mayBeLong: true,
-          tookMs: monotonicMs() - start.atMs,
-        });
+        await this.#judge({ type: 'succeeded', check: 'during', tookMs: monotonicMs() - start.atMs });
       // A power failure always kills its process, but that alone does not test durability.
       if (lostWrites !== undefined && doubt !== undefined) throw new ClusterError('inconclusive', doubt);
       const effects = await Promise.all(faults.map(({ id }) => this.#hadEffect(id)));
@@ -401,7 +394,7 @@ export class RunningCluster implements Cluster {
       const load = await this.#load;
       if (load === null) throw new ClusterError('refused', 'there is nothing to check: call load() first');
       await this.heal();
-      await this.#judge({ type: 'ended' });
+      await this.#judgeEnd();
       await this.#requireMembers(load);
       await this.caughtUp({ within });
       await this.#requireMembers(load);
@@ -426,7 +419,7 @@ export class RunningCluster implements Cluster {
     if (this.members.length === 0) throw noEtcd();
     await this.#resets.run(async () => {
       if (this.#isChecking) throw stillChecking();
-      await this.#judge({ type: 'ended' });
+      await this.#judgeEnd();
       const startMs = monotonicMs();
       // A test that has timed out keeps running, and may inject more faults during the reset.
       for (let isDone = false; !isDone; ) {
@@ -443,7 +436,7 @@ export class RunningCluster implements Cluster {
 
   async close(): Promise<void> {
     const load = await this.#load?.catch(() => null);
-    await this.#judge({ type: 'ended' });
+    await this.#judgeEnd();
     await load?.close();
     this.#load = null;
     await this.#supervisor.close();
@@ -468,6 +461,19 @@ export class RunningCluster implements Cluster {
 
   async #judge(event: TestEvent): Promise<void> {
     this.#warnings.add(await this.#supervisor.judge(event));
+  }
+
+  #judgeEnd(): Promise<void> {
+    return this.#judge({ type: 'ended', awaitsRestarts: this.#warnings.failsOn('crash') });
+  }
+
+  /** Like `#until`, and then has the wait compared with the faults. */
+  async #judgedWait(milestone: ClusterMilestone, options: WaitOptions): Promise<Observation> {
+    const startMs = monotonicMs();
+    const observation = await this.#until(milestone, options);
+    const tookMs = monotonicMs() - startMs;
+    await this.#judge({ type: 'succeeded', check: `wait ${milestone}`, tookMs, clusters: [etcdCluster] });
+    return observation;
   }
 
   #warnOfEnd({ command, healsMs }: FaultFacts): void {
@@ -506,6 +512,8 @@ export class RunningCluster implements Cluster {
     // The call waits for an effect, which may take longer than the fault lasts.
     const timed = command.forMs === undefined ? undefined : reply.faults.find(({ healsMs }) => healsMs !== null);
     if (timed === undefined || timed.share === 'all' || timed.share === 'majority') return reply;
+    // A fault on the only member is a fault on all members.
+    if (this.members.length === 1 && this.members.some(({ name }) => timed.targets.includes(name))) return reply;
     const { faults } = await this.#execute({ type: 'list' });
     if (!faults.some(({ id }) => id === timed.id)) this.#warnOfEnd(timed);
     return reply;

@@ -95,6 +95,11 @@ export class Warnings {
     this.#accepted = [...this.#accepted, ...codes];
   }
 
+  /** Whether a warning with this code would fail the current test. */
+  failsOn(code: QualifierCode): boolean {
+    return preventsPass({ level: 'warning', code }, this.#currentPolicy);
+  }
+
   /** Returns the error of the items since the last call that prevent a pass, or null. */
   takeError(): ClusterError | null {
     const preventing = this.#pending.filter((item) => preventsPass(item, this.#currentPolicy));

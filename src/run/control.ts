@@ -22,6 +22,7 @@ import type {
   FaultRequest,
   RunStatus,
   StartingRequest,
+  WaitedRequest,
 } from '../supervisor/control/protocol.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { readOrMakeToken, renewToken, tokenFileOf } from '../supervisor/control/token.ts';
@@ -61,7 +62,7 @@ export interface ControlledRun extends WatchedRun {
   readonly everybody: readonly (RemoteMember | SupervisedProcess)[];
   unreachedVariables(names: readonly string[]): Promise<readonly string[]>;
   execute(request: ControlRequest, warn: Warn): Promise<Result<null, string>>;
-  onWaitedForLeader(waitedMs: number): void;
+  onWaited(request: WaitedRequest): void;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
   scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
   endpointsOf(name: string): Promise<Result<readonly string[], string>>;
@@ -187,7 +188,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       if (request.command === 'environment')
         return { ok: true, status: status(), environment: runEnvironment(run.options) };
       if (request.command === 'waited') {
-        run.onWaitedForLeader(request.waitedMs);
+        run.onWaited(request);
         return { ok: true, status: status() };
       }
       if (request.command === 'holdings')

@@ -18,7 +18,7 @@ import type { Warn } from '../supervisor/commands.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
 import { containerAddresses, withContainers } from '../supervisor/containers/container-addresses.ts';
 import type { Source } from '../supervisor/control/path.ts';
-import type { ControlRequest, DashboardSetup } from '../supervisor/control/protocol.ts';
+import type { ControlRequest, DashboardSetup, WaitedRequest } from '../supervisor/control/protocol.ts';
 import { filledIn } from '../supervisor/env-file/template.ts';
 import { eventText } from '../supervisor/observe/event-text.ts';
 import type { UndeclaredAddress } from '../supervisor/observe/model.ts';
@@ -86,8 +86,8 @@ export class Run {
   readonly requests = new Activity();
   /** Why the run has stopped itself: one of its processes would share data or a port with development. */
   refusal: string | null = null;
-  /** Gets the duration of each `clusterctl wait --for new-leader` that has just succeeded. */
-  onWaitedForLeader: (waitedMs: number) => void = () => {};
+  /** Gets each timed `clusterctl wait` that has just succeeded. */
+  onWaited: (request: WaitedRequest) => void = () => {};
   /** Notices calls to the development copies of a test's entries, once `watchDevelopment` has been called. */
   readonly calls: CallWatch;
   readonly #plan: RunPlan;

@@ -4,6 +4,7 @@ import { counted } from '../../base/english.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { qualifierText } from '../../base/qualifier.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
+import { leaderChanges } from '../../supervisor/observe/leader-timeline.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { type ScenarioResult, sinceStart } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
@@ -49,14 +50,15 @@ function failureText(check: Cause, result: ScenarioResult): string {
 
 function storyBlocks(story: Story): string[] {
   const { leaders, faults } = story;
-  const changes = Math.max(0, leaders.length - 1);
-  const times = changes === 1 ? 'once' : `${changes} times`;
+  const changes = leaderChanges(leaders);
+  const changed =
+    changes === 0 ? 'No other leader was elected' : `The leader changed ${changes === 1 ? 'once' : `${changes} times`}`;
   const lines = faults
     .slice(0, faultsMax)
     .map(({ text, fromMs, toMs }) => `- ${inline(text)}, for ${durationText(toMs - fromMs)}`);
   const more = faults.length > faultsMax ? [`- ${faults.length - faultsMax} more`] : [];
   return [
-    ...(hasCluster(story) ? [`${leadershipText(story)} The leader changed ${times}.`] : []),
+    ...(hasCluster(story) ? [`${leadershipText(story)} ${changed}.`] : []),
     ...(faults.length === 0 ? [] : [[...lines, ...more].join('\n')]),
   ];
 }

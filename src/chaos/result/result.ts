@@ -63,6 +63,8 @@ export interface ScenarioResult {
   readonly calls?: CallSequence;
   /** If it has failed: the members that reported a lower term after a restart than before. Absent if there are none. */
   readonly forgetfulMembers?: readonly string[];
+  /** The ids of the clusters in which another member has taken over, or a later term has had a leader. Absent if there are none. */
+  readonly failedOver?: readonly string[];
   /** If it has failed: what was observed of the members, in order. Absent if there are none. */
   readonly memberEvents?: readonly MemberEvent[];
   /** What qualifies the outcome. A blocker is also among the checks. Absent if there is nothing. */
@@ -113,8 +115,17 @@ export interface ProbeResult extends Span {
   readonly processes?: readonly string[];
   /** Its outages, slow responses or forbidden lines. If there are very many, adjacent ones are merged. */
   readonly bad: readonly Span[];
-  /** Absent if there were none, or if the probe sets `invariant`. */
+  /** Absent for a probe of output. */
+  readonly responses?: ResponseCounts;
+  /** The wrong responses that have not failed the probe. Absent if there were none, or if the probe sets `invariant`. */
   readonly excused?: WrongAnswers | undefined;
+}
+
+/** The attempts of a probe. `excused` are the failed or slow attempts that did not count, because of a fault. */
+export interface ResponseCounts {
+  readonly all: number;
+  readonly good: number;
+  readonly excused: number;
 }
 
 /** An executed step. Repeated and random steps have one result per execution. */

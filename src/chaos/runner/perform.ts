@@ -474,6 +474,7 @@ class ScenarioRun {
     const { results: disks } = this.#disks;
     const forgetfulMembers = this.#forgetful?.names ?? [];
     const { processes } = this.#run.observer.observation();
+    const { failedOver } = this.#memberEvents;
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
     const outcome = severest([...steps, ...checks].map((result) => result.outcome));
     const memberEvents = outcome === 'failed' ? this.#memberEvents.all : [];
@@ -498,6 +499,7 @@ class ScenarioRun {
       output: outcome === 'passed' ? [] : this.#output(),
       ...(outcome === 'failed' && { logSizes: this.#logs.sizes() }),
       ...(outcome === 'failed' && forgetfulMembers.length > 0 && { forgetfulMembers }),
+      ...(failedOver.length > 0 && { failedOver }),
       ...(memberEvents.length > 0 && { memberEvents }),
       flags: flagWords(flags),
       ...(shownTrial && { calls: shownTrial.calls }),

@@ -4,16 +4,26 @@
  */
 
 import type { Clock } from '../../base/ports.ts';
-import { type Qualifier, qualifiersOf } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier, qualifiersOf } from '../../base/qualifier.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
 import { runClock } from '../clock.ts';
 import type { Span } from '../result/result.ts';
 import { Crashes, type WatchedRun } from './crashes/crashes.ts';
+import { crashesOfTest, type TestEnd } from './crashes/test-crashes.ts';
+import { CountedElections } from './faults/counted-elections.ts';
 import { FaultWatch } from './faults/fault-watch.ts';
 import { type ObservedRun, topologyOf } from './faults/observed-run.ts';
 import type { FaultRecord } from './faults/timeline.ts';
-import { gapEndedByHeal, isLasting, lateSuccess, type Success, uncheckedCluster } from './faults/under-fault.ts';
+import {
+  gapEndedByHeal,
+  isLasting,
+  lateSuccess,
+  type Success,
+  uncheckedCluster,
+  whileQuorumIsLeft,
+} from './faults/under-fault.ts';
 import { ClientCuts, type RelayedRun } from './usage/client-cuts.ts';
 import { pause } from './waits.ts';
 
@@ -21,12 +31,19 @@ import { pause } from './waits.ts';
 export type TestEvent =
   /** Faults were healed. */
   | { readonly type: 'healed' }
-  /** A check has succeeded, after this many milliseconds. */
-  | ({ readonly type: 'succeeded'; readonly tookMs: number } & Pick<Success, 'name' | 'mayBeLong'>)
+  | Succeeded
   /** A load that ran for `tookMs` has passed. `gaps` have met its `writeGap`, and are on the clock of its history. */
   | { readonly type: 'load-passed'; readonly tookMs: number; readonly gaps: readonly Span[] }
   /** The test is over, so its active faults are about to end. */
-  | { readonly type: 'ended' };
+  | ({ readonly type: 'ended' } & Partial<Pick<TestEnd, 'awaitsRestarts'>>);
+
+/** A check has succeeded. */
+interface Succeeded extends Pick<Success, 'check' | 'members'> {
+  readonly type: 'succeeded';
+  readonly tookMs: number;
+  /** The clusters that a wait was about. Absent or null for all clusters. */
+  readonly clusters?: readonly string[] | null;
+}
 
 /** Effects are polled, so one that the last request of a test has caused may show this much later. */
 const effectDelayMs = 500;
@@ -37,6 +54,7 @@ export class TestJudge {
   readonly #faults: FaultWatch;
   readonly #crashes: Crashes;
   readonly #cuts: ClientCuts;
+  readonly #elections = new CountedElections();
   readonly #crashAdvice: string;
   /** The ids of the faults whose end has been judged. */
   readonly #judged = new Set<string>();
@@ -53,18 +71,21 @@ export class TestJudge {
   }
 
   /** Resolves to the warnings that follow from the event. Each crash, and the end of each fault, is judged once. */
-  async judge(event: TestEvent): Promise<readonly Qualifier[]> {
+  async judge(event: TestEvent, onWait?: TestEnd['onWait']): Promise<readonly Qualifier[]> {
     const { records } = this.#faults.timeline;
     const nowMs = this.#clock.monotonicMs();
     switch (event.type) {
       case 'healed':
         return this.#judgeEnds(records.filter(({ heal }) => heal !== null));
       case 'succeeded':
-        return [lateSuccess({ ...event, fromMs: nowMs - event.tookMs, toMs: nowMs }, records) ?? []].flat();
+        return this.#judgeSuccess(event, { fromMs: nowMs - event.tookMs, toMs: nowMs });
       case 'load-passed':
         return this.#judgeLoad(nowMs - event.tookMs, event.gaps);
       case 'ended':
-        return [...(await this.#judgeEnds(records)), ...(await this.#judgeCrashes())];
+        return [
+          ...(await this.#judgeEnds(records)),
+          ...(await this.#judgeCrashes(event.awaitsRestarts === true, onWait)),
+        ];
     }
   }
 
@@ -72,6 +93,19 @@ export class TestJudge {
     this.#closed.abort();
     this.#cuts.close();
     this.#faults.close();
+  }
+
+  #judgeSuccess({ check, members, clusters }: Succeeded, span: Span): readonly Qualifier[] {
+    const whole = this.#run.observer.observation();
+    const now = clusters == null ? whole : withClusters(whole, clusters);
+    const late = lateSuccess({ check, members, ...span }, this.#faults.timeline.records, now);
+    // What a test has done between two waits is not observed, so every second wait counts.
+    const isReused = check === 'wait new-leader' && this.#elections.isReused(now, span);
+    const reused = qualifier(
+      'reused-election',
+      'two waits for a new leader have passed on the same election: cause the second election with a fault, or wait for a leader if none is expected',
+    );
+    return [...(late === null ? [] : [late]), ...(isReused ? [reused] : [])];
   }
 
   async #judgeEnds(records: readonly FaultRecord[]): Promise<readonly Qualifier[]> {
@@ -93,10 +127,14 @@ export class TestJudge {
   }
 
   /** A fault may be announced after the exit that it has caused, so crashes are judged only at the end. */
-  async #judgeCrashes(): Promise<readonly Qualifier[]> {
-    const reports = await this.#crashes.takeChecks();
-    const texts = reports.map(({ detail }) => `${detail}, and no fault caused it (${this.#crashAdvice})`);
-    return qualifiersOf('crash', texts);
+  async #judgeCrashes(awaitsRestarts: boolean, onWait: TestEnd['onWait']): Promise<readonly Qualifier[]> {
+    const faults = () => this.#faults.periods;
+    const options = { clock: this.#clock, signal: this.#closed.signal, faults, awaitsRestarts, onWait };
+    const texts = await crashesOfTest(this.#crashes, options);
+    return qualifiersOf(
+      'crash',
+      texts.map((text) => `${text} (${this.#crashAdvice})`),
+    );
   }
 
   #judgeLoad(startMs: number, gaps: readonly Span[]): readonly Qualifier[] {
@@ -104,12 +142,12 @@ export class TestJudge {
     const toRunClock = runClock(startMs);
     const ofGaps = gaps.map(({ fromMs, toMs }) => {
       const gap = {
-        check: 'writeGap',
-        groups: [etcdCluster],
+        check: 'history',
+        name: 'writeGap',
         fromMs: toRunClock(fromMs),
         toMs: toRunClock(toMs),
       } as const;
-      return gapEndedByHeal(gap, records, topologyOf(this.#run));
+      return gapEndedByHeal(gap, records, whileQuorumIsLeft([etcdCluster], topologyOf(this.#run)));
     });
     return [...ofGaps, uncheckedCluster(records, this.#run.observer.observation())].filter((item) => item !== null);
   }

@@ -3,7 +3,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { namesOf } from '../../faults/model/link-resolver.ts';
 import { faultProblem } from '../../faults/planning/dry-run.ts';
 import { canLead, isVoter, type Participant, selectorsOf } from '../../supervisor/participant.ts';
-import { steerableRaft } from '../tested-clusters.ts';
+import { nameableCluster, steerableRaft } from '../tested-clusters.ts';
 import { namesIn } from './member-state.ts';
 import { type Names, plannedNames, withNames } from './names.ts';
 import { type Action, type LoadChoice, pastSnapshot, type Step } from './scenario.ts';
@@ -26,14 +26,20 @@ export function* stepReferences(
       ...(hint !== undefined && { hint }),
     });
     const key = keyOf(action);
-    if (key !== null && !raft.ok) {
-      yield about(key, `${key}: ${raft.error}`);
+    const required = action.type === 'names' ? nameableCluster(participants) : raft;
+    if (key !== null && !required.ok) {
+      yield about(key, `${key}: ${required.error}`);
       return;
     }
     if (action.type === 'names') {
-      const assigned = plannedNames(action.roles, raft.ok ? raft.value : []);
+      const nameable = required.ok ? required.value : [];
+      const assigned = plannedNames(action.roles, nameable);
       if (!assigned.ok) {
-        yield about('names', `names: ${assigned.error} in a cluster of ${members.length}`, 'add members');
+        yield about(
+          'names',
+          `names: ${assigned.error} in a cluster of ${nameable.filter(isVoter).length}`,
+          'add members',
+        );
         return;
       }
       names = new Map([...names, ...assigned.value]);

@@ -29,6 +29,7 @@ import {
   withRaces,
 } from './scenario.ts';
 import { knownKeys, type RawScenario, scenarioSchema, stepsError } from './schema.ts';
+import { hasSearchHeading } from './search-heading.ts';
 import { explainSlips } from './slips.ts';
 import { stepHint } from './step-hints.ts';
 import { limitMs } from './value-schemas.ts';
@@ -61,6 +62,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     ...(data.rounds !== undefined && { rounds: data.rounds }),
     cwd: data.cwd ?? '.',
     isFair: data.fair ?? false,
+    ...(data.fair && hasSearchHeading(text) && { isFromSearch: true }),
     awaitCalls: data.awaitCalls ?? [],
     ...(data.awaitEtcd && { awaitEtcd: data.awaitEtcd }),
     ...(data.fileCalls && { listsFileCalls: true }),

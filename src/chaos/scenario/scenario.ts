@@ -28,6 +28,8 @@ export interface Scenario {
   readonly cwd: string;
   /** Whether probes are excused while faults take away what they need. */
   readonly isFair: boolean;
+  /** Present if a search has written the file, as a trial or as a finding. */
+  readonly isFromSearch?: true;
   /** The processes without a ready check whose first call is awaited before a fault. `true` stands for all. */
   readonly awaitCalls: true | readonly string[];
   /** `true` requires nothing, and observes the processes until their use of etcd is known. */
@@ -394,5 +396,7 @@ export function withRaces(explore: ExplorePlan): ExplorePlan {
 export const operationsPattern = 'operations';
 /** The word by which they name the storm on a Raft. */
 export const stormPattern = 'storm';
+/** The word by which they name the trial that cuts the replication before it kills the leader. */
+export const replicationPattern = 'replication';
 /** The word by which they name all election sequences. */
 export const sequencePattern = 'sequence';

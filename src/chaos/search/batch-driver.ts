@@ -1,4 +1,5 @@
 /** Runs the trials of a batch phase on several stacks at once. Pure: the `Lab` runs the stacks. */
+import type { ScenarioResult } from '../result/result.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { RunnableJob } from './dispatcher.ts';
 import { causeText, type Driver, type DriverOptions } from './driver.ts';
@@ -160,8 +161,11 @@ export class BatchDriver implements Driver {
     this.#running.add(batch);
     const isLong = batch.some((entry) => entry.isRetried || phase.isLong(entry));
     const script = phase.scriptOf(batch.flatMap(({ trial }) => trial));
+    const onCutOff = (result: ScenarioResult) => {
+      for (const entry of batch.slice(0, phase.completedIn({ result }, batch))) ledger.noteSurvival(entry);
+    };
     const ran = await this.#options.lab
-      .run(script, isLong ? 'long-trial' : 'trial')
+      .run(script, isLong ? 'long-trial' : 'trial', undefined, onCutOff)
       .finally(() => this.#running.delete(batch));
     if (ran === null) ledger.putBack(batch);
     else this.#record(batch, ran);

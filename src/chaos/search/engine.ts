@@ -8,7 +8,7 @@ import { BatchDriver } from './batch-driver.ts';
 import { Dispatcher, type RunnableJob } from './dispatcher.ts';
 import type { Driver, DriverOptions } from './driver.ts';
 import { FindingList, type FindingListener } from './finding-list.ts';
-import type { Drive, Lab, Purpose, Ran, Script } from './lab.ts';
+import type { Lab, Ran } from './lab.ts';
 import { LiveDriver } from './live-driver.ts';
 import type { Phase } from './phase.ts';
 import { withLaterRun } from './reach.ts';
@@ -71,7 +71,7 @@ export class SearchEngine {
     if (options.testsOnlyRaft) deadline.dropOvertime();
     const lab: Lab = {
       room: () => options.lab.room(),
-      run: (script, purpose, drive) => this.#run(script, purpose, drive),
+      run: (...args) => this.#run(...args),
     };
     this.#list = new FindingList(listener, deadline, options.findingsMax);
     this.#dispatcher = new Dispatcher(lab, deadline);
@@ -243,8 +243,8 @@ export class SearchEngine {
     this.#options.listener.weakened?.(weaker);
   }
 
-  async #run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
-    const ran = await this.#options.lab.run(script, purpose, drive);
+  async #run(...args: Parameters<Lab['run']>): Promise<Ran | null> {
+    const ran = await this.#options.lab.run(...args);
     if (ran === null) return null;
     for (const { phase } of this.#drivers) phase.observe?.(ran);
     this.#weaken(ran);

@@ -55,12 +55,17 @@ export type Snapshot = (violation: CheckReport | null) => Ran;
 /** Replaces the steps of a script, and resolves to a script that repeats what it has done. */
 export type Drive = (stack: LiveStack, snapshot: Snapshot) => Promise<Script>;
 
+export type OnCutOff = (result: ScenarioResult) => void;
+
 /** Which stack may start beside the running ones. One that mostly waits needs no idle CPU time. */
 export type Room = 'any' | 'mostly-waiting' | 'none';
 
 export interface Lab {
-  /** Starts at once. Resolves to null if an interruption or the deadline ends the run before any check has failed. */
-  run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null>;
+  /**
+   * Starts at once. Resolves to null if an interruption or the deadline ends the run before any check has failed.
+   * `onCutOff` then gets the steps that the run had carried out, if it could report them.
+   */
+  run(script: Script, purpose: Purpose, drive?: Drive, onCutOff?: OnCutOff): Promise<Ran | null>;
   /** Waits for at least one turn of the event loop, in which a run that has ended can queue its repetition. */
   room(): Promise<Room>;
 }

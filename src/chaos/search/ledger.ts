@@ -1,4 +1,5 @@
 /** The trials of one phase: which wait, how the others have ended, and what a pass still requires. Pure. */
+import { firstOf } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
 import type { Entry, Phase, Proposal } from './phase.ts';
 import type { TrialSelection } from './selection.ts';
@@ -144,4 +145,14 @@ export function inconclusiveClause(entries: readonly Pick<Entry, 'outcome'>[]): 
 export function uncheckedSentences(entries: readonly Entry[]): readonly string[] {
   const count = entries.filter(isUnchecked).length;
   return count === 0 ? [] : [`Not checked for late damage: ${count} of them.`];
+}
+
+/** Follows a sentence that counts the tried trials of a batch phase, and names those whose stack the deadline has ended. */
+export function cutOffSentences<Move>(
+  entries: readonly Entry<Move>[],
+  wordsOf: (trial: readonly Move[]) => string,
+  namesMax: number,
+): readonly string[] {
+  const names = entries.filter(isUnchecked).map(({ trial }) => `"${wordsOf(trial)}"`);
+  return names.length === 0 ? [] : [`Survived, and only the final checks are missing: ${firstOf(names, namesMax)}.`];
 }

@@ -161,7 +161,7 @@ export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
   /** Whether it may end before the probes have noticed it. */
   isShort(entry: Entry<Move>): boolean;
   /** Returns from how many of these trials the run has recovered, by this time or at all. */
-  completedIn(ran: Ran, batch: readonly Entry<Move>[], byMs?: number): number;
+  completedIn(ran: Pick<Ran, 'result'>, batch: readonly Entry<Move>[], byMs?: number): number;
   /** Whether the search must say so if it has no time for it. */
   isImportant?(entry: Entry<Move>): boolean;
   /** Whether a search of a Raft runs it before all trials of other phases that are not essential. */

@@ -31,9 +31,10 @@ import { flagWords } from '../runner/request.ts';
 import { runScenario } from '../runner/run-scenario.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import { trialHeading } from '../scenario/search-heading.ts';
 import { isSlowToStop } from '../slow-stop.ts';
 import type { Deadline } from './deadline.ts';
-import type { Drive, Lab, Purpose, Ran, Room, Script } from './lab.ts';
+import type { Drive, Lab, OnCutOff, Purpose, Ran, Room, Script } from './lab.ts';
 import { Slots } from './slots.ts';
 import { consistencyOf, type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
@@ -95,14 +96,14 @@ export class ProcessLab implements Lab {
   }
 
   /** After an interruption, a run may go on stopping while the search writes its report. It keeps this process alive. */
-  run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
+  run(script: Script, purpose: Purpose, drive?: Drive, onCutOff?: OnCutOff): Promise<Ran | null> {
     return this.slots.use(async () => {
-      const running = this.#run(script, purpose, drive);
+      const running = this.#run(script, purpose, drive, onCutOff);
       return (await isSlowToStop(running, this.#options.interrupted)) ? null : running;
     });
   }
 
-  async #run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
+  async #run(script: Script, purpose: Purpose, drive?: Drive, onCutOff?: OnCutOff): Promise<Ran | null> {
     const { subject } = this;
     const { seed, keepsAll, redactor } = this.#options;
     const signal = this.#deadline.signalFor(purpose, drive !== undefined);
@@ -111,6 +112,7 @@ export class ProcessLab implements Lab {
     createEvidenceFolder(folder);
     const defaults = {
       seed,
+      comment: [trialHeading],
       cwd: folderOf(subject.scenario, subject.file),
       settleMs: settleMsOf(subject.scenario, purpose),
     };
@@ -121,7 +123,10 @@ export class ProcessLab implements Lab {
       : this.#runHere(stack, script, drive));
     if (result === null) return null;
     const symptoms = symptomsOf(result);
-    if (signal.aborted && result.outcome === 'inconclusive' && symptoms.length === 0) return null;
+    if (signal.aborted && result.outcome === 'inconclusive' && symptoms.length === 0) {
+      onCutOff?.(result);
+      return null;
+    }
     const [firstStep] = result.steps;
     if (firstStep !== undefined) this.#deadline.startupMs = firstStep.startMs - result.startMs;
     this.slots.startupMs = this.#deadline.startupMs;

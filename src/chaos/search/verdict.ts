@@ -55,7 +55,7 @@ interface Searched {
 /** The detail of a trial that the search has not reached. */
 export const notReached = 'the search ended first';
 /** The detail of a trial whose stack has ended before its last checks. */
-export const notChecked = 'survived, but not checked for late damage';
+export const notChecked = 'survived, but its stack ended before the final checks';
 const namesMax = 3;
 
 export function verdictOf({

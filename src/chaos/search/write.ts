@@ -9,6 +9,7 @@ import { junitXml } from '../evidence/junit.ts';
 import { comparisonLines } from '../result/write-comparison.ts';
 import { folderOf } from '../runner/options/run-options.ts';
 import { answersFlags } from '../scenario/answers.ts';
+import { rerunHeading } from '../scenario/search-heading.ts';
 import { writeDerivedScenario } from '../scenario-file.ts';
 import { explain } from './cause.ts';
 import { runsWanted } from './confirm.ts';
@@ -102,7 +103,7 @@ function headingOf(finding: Redacted<Finding>, subject: Subject, cause: string):
     ...(finding.hint === undefined ? [] : [`Hint: ${finding.hint}`]),
     `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
     cause,
-    `Run it again: clusterctl chaos run ${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,
+    `${rerunHeading}${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,
   ];
   const cwd = relative(dirname(finding.file), folderOf(subject.scenario, subject.file)) || '.';
   return { cwd, comment };

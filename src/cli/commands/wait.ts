@@ -8,8 +8,10 @@ import { unreachable } from '../../base/assert.ts';
 import { warning } from '../../base/notice.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
+import { timingOf, type WaitState } from '../../chaos/runner/faults/check-timing.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { askSupervisor, type ControlAddress, supervisorGone } from '../../supervisor/control/client.ts';
-import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
+import type { ProcessStatus, RunStatus, WaitedRequest } from '../../supervisor/control/protocol.ts';
 import {
   type ClusterMilestone,
   clusterNameOf,
@@ -58,6 +60,8 @@ interface Goal {
   names: readonly string[] | null;
   /** Where the supervisor was last found. */
   address: ControlAddress | null;
+  /** The members and the clusters that the names have chosen. */
+  scope: Pick<WaitedRequest, 'members' | 'clusters'>;
 }
 
 const ownFlags = {
@@ -86,13 +90,14 @@ async function wait(names: readonly string[], flags: OwnValues): Promise<number>
     source: null,
     names: null,
     address: null,
+    scope: { members: [], clusters: null },
   };
   const startMs = performance.now();
   let lastReason = '';
   const poll = async () => {
     const missing = await notYet(names, flags, goal);
+    if (missing === null && timingOf(`wait ${flags.for}`).rule === 'success') await reportSuccess(flags.for, goal);
     // A restarting process is briefly down, so the reason must be seen twice.
-    if (missing === null && flags.for === 'new-leader') await reportSuccess(goal);
     if (missing === null || (missing.type === 'never' && missing.reason === lastReason)) return ok(missing);
     lastReason = missing.reason;
     return err(missing.reason);
@@ -110,8 +115,9 @@ async function wait(names: readonly string[], flags: OwnValues): Promise<number>
 }
 
 /** Lets a test judge the wait, which began with this process. A supervisor of 0.9.0 or earlier refuses the request. */
-async function reportSuccess({ address }: Goal): Promise<void> {
-  if (address !== null) await askSupervisor(address, { command: 'waited', waitedMs: performance.now() });
+async function reportSuccess(state: WaitState, { address, scope }: Goal): Promise<void> {
+  if (address !== null)
+    await askSupervisor(address, { command: 'waited', waitedMs: performance.now(), state, ...scope });
 }
 
 async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): Promise<Missing> {
@@ -210,6 +216,11 @@ async function clustersMissing(
     (name) => names.includes(name) || members.some((member) => clusterNameOf(member) === name),
   );
   if (etcds.length === 0 && clusters.length === 0) return { type: 'never', reason: noCluster };
+  if (names.length > 0)
+    goal.scope = {
+      members: etcds.map(({ name }) => name),
+      clusters: [...clusters, ...(etcds.length > 0 ? [etcdCluster] : [])],
+    };
 
   // Some etcds report nothing but their health. For `leader`, the health of a named etcd is proof enough.
   const isReported = members.some((member) => isEtcd(member) && member.member.leader !== null);

@@ -39,6 +39,8 @@ export interface ClusterTraits {
   readonly infersStepDowns?: true;
   /** Its members keep their data across restarts. */
   readonly isPersistent: boolean;
+  /** It cannot serve without a majority of its members, even if it has a leader. */
+  readonly needsMajority?: true;
   /** After how many entries its members take a snapshot. */
   readonly snapshotEvery?: number;
   /** A regular expression for the log line of a member that has installed a snapshot. */

@@ -263,6 +263,7 @@ function toCluster(name: string, raw: RawCluster): DeclaredCluster {
     ...(infersTerms && { infersTerms }),
     ...(log !== undefined && follower === null && { infersStepDowns: true }),
     isPersistent: raw.persistent ?? true,
+    ...(raw.needsMajority === true && { needsMajority: true }),
     ...(raw.snapshotEvery !== undefined && { snapshotEvery: raw.snapshotEvery }),
     ...(raw.installed !== undefined && { installedPattern: raw.installed }),
     ...(remove !== undefined && add !== undefined && { changesMembers: true }),

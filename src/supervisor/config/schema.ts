@@ -94,6 +94,10 @@ const clusterSchema = z
         .literal(false, { error: 'expected false: three or more members that report terms count as a Raft anyway' })
         .optional()
         .describe('With false, the members report terms, but need no quorum and keep none of the guarantees of Raft'),
+      needsMajority: z
+        .boolean({ error: 'expected true or false' })
+        .optional()
+        .describe('With true, a probe stays excused without a majority, even if a successor leads (default false)'),
       persistent: z
         .boolean({ error: 'expected true or false' })
         .optional()

@@ -218,10 +218,16 @@ interface EmptyingRequest {
   readonly timeoutMs: number;
 }
 
-/** `wait --for new-leader` has succeeded after this time. A test then judges whether its fault was still active. */
-interface WaitedRequest {
+/** `clusterctl wait` has succeeded after this time. A test then judges whether its fault was still active. */
+export interface WaitedRequest {
   readonly command: 'waited';
   readonly waitedMs: number;
+  /** The value of `--for`. 0.10.0 reports only `new-leader`, and leaves this out. */
+  readonly state: string;
+  /** The etcd members that the command has named. */
+  readonly members: readonly string[];
+  /** The clusters that the wait was about, or null for all clusters. */
+  readonly clusters: readonly string[] | null;
 }
 
 export type AnyRequest =
@@ -373,7 +379,12 @@ export function parseRequest(line: string): ParsedRequest {
       return reset.ok ? ok({ command, ...reset.value }) : reset;
     }
     case 'waited': {
-      const waited = atLeast({ waitedMs: timeout })(value, command);
+      const waited = atLeast({
+        waitedMs: timeout,
+        state: orElse(anyText, 'new-leader'),
+        members: orElse(anyListOf(anyText), []),
+        clusters: orElse(anyListOf(anyText), null),
+      })(value, command);
       return waited.ok ? ok({ command, ...waited.value }) : waited;
     }
     case 'scale':

@@ -239,6 +239,13 @@ function byId(members: readonly Member[]): readonly (readonly Member[])[] {
   return [...ids].map((id) => members.filter(({ member }) => member.clusterId === id));
 }
 
+/** Returns the names of the members that are alone in their cluster. */
+export function soleMembers({ processes, faults }: Observation): readonly string[] {
+  return clustersOf(processes)
+    .filter((members) => members.length === 1 && electorateOf(members, faults).outside === 0)
+    .flatMap((members) => members.map(({ name }) => name));
+}
+
 /** Returns what is known about the cluster of these members, if it is a declared one. */
 export function declaredOf(
   [first]: readonly Member[],

@@ -45,6 +45,14 @@ export function splitBrainPeriods(events: readonly RunEvent[]): readonly SplitBr
   return splitBrains;
 }
 
+/** Counts the changes of the leader in one cluster. A leader that returns in its old term, or without terms, is no change. */
+export function leaderChanges(periods: readonly Pick<LeaderPeriod, 'leader' | 'term'>[]): number {
+  return periods.filter(({ leader, term }, at) => {
+    const previous = periods[at - 1];
+    return previous !== undefined && (leader !== previous.leader || term !== previous.term);
+  }).length;
+}
+
 export function timelineOf(events: readonly RunEvent[]): LeaderTimeline {
   const timeline = new LeaderTimeline();
   for (const event of events) timeline.add(event);

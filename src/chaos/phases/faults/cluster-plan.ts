@@ -3,13 +3,15 @@
 import { groupBy } from '../../../base/group-by.ts';
 import type { Random } from '../../../base/ports.ts';
 import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import { err } from '../../../base/result.ts';
 import { typicalFailoverMs } from '../../../faults/elections/election-time.ts';
+import { formatMs } from '../../../faults/model/words.ts';
 import { isEtcd, isRaft } from '../../../supervisor/participant.ts';
 import type { ScenarioResult, StepResult } from '../../result/result.ts';
 import { type Scenario, stormPattern } from '../../scenario/scenario.ts';
 import type { Proposal } from '../../search/phase.ts';
 import type { SequenceFile } from '../../search/search.ts';
-import { type TestedCluster, testedClusters } from '../../tested-clusters.ts';
+import { failoverMsOf, type TestedCluster, testedClusters } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
 import type { FaultEntry } from './batches.ts';
 import type { ExclusionsOf, FaultChoice } from './choices.ts';
@@ -17,6 +19,7 @@ import { clusterFaults, clusterTrials } from './cluster-trials.ts';
 import { type ElectionSequence, faultsIn, type Move, sequencesIn } from './move.ts';
 import { comesEarly, type Place, rankOf } from './order.ts';
 import { type Pace, paceOf } from './pace.ts';
+import { mayLoseWrites, replicationParts, replicationTrial } from './replication.ts';
 import { planEnding, planSequences } from './sequences.ts';
 import { stormOf, stormParts } from './storm.ts';
 import { variationSeeds } from './variations.ts';
@@ -37,8 +40,12 @@ export class ClusterPlan {
   /** Sequences steer only one Raft. */
   readonly #timeoutsMs: number[] = [];
   readonly #proposed = new Set<string>();
-  /** The sentences about faults after which nobody took over, by their steps. */
-  readonly #unreplaced = new Map<string, string>();
+  /** The faults after which nobody took over, by their steps. */
+  readonly #unreplaced = new Map<string, { readonly cluster: string; readonly detail: string }>();
+  /** The clusters whose leader has changed in any run. */
+  readonly #failedOver = new Set<string>();
+  /** By cluster: why its replication is not cut. */
+  readonly #replicationGaps = new Map<string, string>();
 
   constructor(scenario: Scenario, exclusionsOf: ExclusionsOf, random: Random, sequences: readonly SequenceFile[] = []) {
     this.#random = random;
@@ -64,6 +71,7 @@ export class ClusterPlan {
       const rank = rankOf(isCalled ? 'essential for a called cluster' : 'essential for a cluster');
       for (const { essential, fault } of trials.filter((trial) => this.#isNew(trial.essential)))
         proposals.push({ trial: [fault], kind: 'single', rank, essential, shardKey: `cluster ${name}` });
+      proposals.push(...(await this.#replication(cluster, topology, rank)));
       if (this.#isNew(name))
         proposals.push(
           ...(await this.#electionSequences(cluster, topology)),
@@ -77,6 +85,26 @@ export class ClusterPlan {
     if (this.#proposed.has(key)) return false;
     this.#proposed.add(key);
     return true;
+  }
+
+  /** A later run may show the links between the members, so the trial is planned again until it is possible. */
+  async #replication(cluster: TestedCluster, topology: Topology, rank: number): Promise<readonly Proposal<Move>[]> {
+    const { name } = cluster;
+    const essential = `the cut of the replication in ${name}`;
+    if (!mayLoseWrites(cluster, this.#scenario) || this.#proposed.has(essential)) return [];
+
+    const [exclusion] = (await this.#exclusionsOf(replicationParts(cluster, topology))).values();
+    const fault = exclusion === undefined ? replicationTrial(cluster, topology, this.#scenario) : err(exclusion);
+    if (!fault.ok) {
+      this.#replicationGaps.set(
+        name,
+        `the writes that a failover of ${name} may lose are not looked for: ${fault.error}`,
+      );
+      return [];
+    }
+    this.#replicationGaps.delete(name);
+    this.#proposed.add(essential);
+    return [{ trial: [fault.value], kind: 'single', rank, essential, shardKey: `cluster ${name}` }];
   }
 
   async #electionSequences(cluster: TestedCluster, topology: Topology): Promise<readonly Proposal<Move>[]> {
@@ -149,7 +177,12 @@ export class ClusterPlan {
   }
 
   /** Only the first run with failovers counts, so that a storm is repeated with the same steps. */
-  observe({ steps, electionTimeoutMs }: Pick<ScenarioResult, 'steps' | 'electionTimeoutMs'>): void {
+  observe({
+    steps,
+    electionTimeoutMs,
+    failedOver = [],
+  }: Pick<ScenarioResult, 'steps' | 'electionTimeoutMs' | 'failedOver'>): void {
+    for (const cluster of failedOver) this.#failedOver.add(cluster);
     if (electionTimeoutMs !== undefined) this.#timeoutsMs.push(electionTimeoutMs);
     for (const step of steps.filter(({ isPartial }) => isPartial)) {
       const { consequence, cause } = shortfallOf(step);
@@ -164,7 +197,7 @@ export class ClusterPlan {
       if (times.length > 0 && !this.#failoversMs.has(cluster)) this.#failoversMs.set(cluster, times);
     }
     for (const { cluster, name, detail, electionMs } of failovers)
-      if (electionMs === null) this.#unreplaced.set(name, `${cluster} did not fail over: ${detail}`);
+      if (electionMs === null) this.#unreplaced.set(name, { cluster, detail });
   }
 
   /**
@@ -196,21 +229,44 @@ export class ClusterPlan {
         !this.#failoversMs.has(name) &&
         entries.some((entry) => entry.outcome === 'passed' && measuredIn(entry).includes(name)),
     );
+    const unreplaced = [...this.#unreplaced.values()];
+    // A Raft that does not fail over has a finding.
+    const neverReplaced = [...new Set(unreplaced.map(({ cluster }) => cluster))].filter(
+      (name) => !this.#rafts.has(name) && !this.#failedOver.has(name) && !this.#failoversMs.has(name),
+    );
     return [
+      ...qualifiersOf(
+        'no-successor',
+        neverReplaced.map((name) => noSuccessorText(name, this.#scenario)),
+      ),
       ...qualifiersOf(
         'not-covered',
         unproven.map((name) => `${name} never failed over within explore.hold: raise it, or remove it`),
       ),
-      ...qualifiersOf('untested', [...[...this.#gaps.values()].flat(), ...this.#sequenceGaps]),
+      ...qualifiersOf('untested', [
+        ...[...this.#gaps.values()].flat(),
+        ...this.#replicationGaps.values(),
+        ...this.#sequenceGaps,
+      ]),
       ...qualifiersOf('caveat', [
         ...this.#sequenceCaveats,
         ...unreached,
         ...this.#shortfalls.values(),
-        ...this.#unreplaced.values(),
+        ...unreplaced
+          .filter(({ cluster }) => !neverReplaced.includes(cluster))
+          .map(({ cluster, detail }) => `${cluster} did not fail over: ${detail}`),
         ...cutShort.map(({ detail }) => `the storm ended early: ${detail}`),
       ]),
     ];
   }
+}
+
+function noSuccessorText(cluster: string, { explore, expect }: Scenario): string {
+  const holdMs = explore.holdMs ?? failoverMsOf(expect, cluster);
+  return (
+    `${cluster} never failed over, so no failover was tested: trials took its leader away for ${formatMs(holdMs)}, and no other member led. ` +
+    'Either nothing promotes a standby, or that takes longer: add the process that promotes, or raise explore.hold'
+  );
 }
 
 /** Returns the first sequence for each feature that the user has declared. Its code tends to be the least tested. */

@@ -4,7 +4,13 @@ import type { Complaint } from '../../../base/files/checked-yaml.ts';
 import { faultVerbs } from '../../../faults/table.ts';
 import { scenarioProblems } from '../../runner/lint/lint.ts';
 import { parseScenario } from '../../scenario/parse.ts';
-import { type ExplorePlan, operationsPattern, sequencePattern, stormPattern } from '../../scenario/scenario.ts';
+import {
+  type ExplorePlan,
+  operationsPattern,
+  replicationPattern,
+  sequencePattern,
+  stormPattern,
+} from '../../scenario/scenario.ts';
 import { sequenceNames } from '../../scenario/sequence-table.ts';
 import type { WrittenStep } from '../../search/lab.ts';
 import { isAddress } from '../../search/reach.ts';
@@ -50,7 +56,14 @@ export function* patternComplaints(
     if (
       isOtherwiseValid(pattern) ||
       (key === 'except' &&
-        ([...faultVerbs, operationsPattern, stormPattern, sequencePattern, ...sequenceNames].includes(pattern) ||
+        ([
+          ...faultVerbs,
+          operationsPattern,
+          stormPattern,
+          replicationPattern,
+          sequencePattern,
+          ...sequenceNames,
+        ].includes(pattern) ||
           isAddress(pattern)))
     )
       continue;

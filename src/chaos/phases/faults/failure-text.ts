@@ -10,6 +10,7 @@ import { calledBy, groupsOf, peersIn } from '../../topology.ts';
 import { samples } from './choices.ts';
 import { injectedIn } from './injected.ts';
 import { type ElectionSequence, faultsIn, type Move, sequencesIn, type Trial } from './move.ts';
+import { replicationHint } from './replication.ts';
 import { isPermanent, takesBackData, trialSentence } from './trial.ts';
 
 type Failed = Failure<Move>;
@@ -34,6 +35,7 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
     title: `${symptom.says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`,
     hint:
       disasterHint(trial) ??
+      lostWritesHint(trial, failed, scenario) ??
       scratchHint(failed) ??
       silenceHint(failed) ??
       needsHint(failed, scenario) ??
@@ -81,6 +83,11 @@ function disasterHint(trial: Trial): string | undefined {
     verb &&
     `most clients of etcd fail this, and the usual remedy is to restart the application afterwards. If that is your procedure, leave the fault out: explore: { except: [${verb}] }`
   );
+}
+
+function lostWritesHint(trial: Trial, { symptom }: Failed, scenario: Scenario): string | undefined {
+  const isLoss = symptom.kind === 'history' && symptom.severity === 'wrong-data' && symptom.stillHolds === undefined;
+  return isLoss && faultsIn(trial).some(({ afterCut }) => afterCut) ? replicationHint(scenario) : undefined;
 }
 
 function consistencyHint({ symptom: { stillHolds } }: Failed): string | undefined {

@@ -300,7 +300,7 @@ export class FaultPhase implements BatchPhase<Move> {
     return trial.some((move) => move.type !== 'fault' || move.ms < this.#batching.holdMs);
   }
 
-  completedIn({ result }: Ran, batch: readonly FaultEntry[], byMs = Number.POSITIVE_INFINITY): number {
+  completedIn({ result }: Pick<Ran, 'result'>, batch: readonly FaultEntry[], byMs = Number.POSITIVE_INFINITY): number {
     let waits = result.steps.filter(
       ({ until, outcome, endMs }) => until === 'recovered' && outcome === 'passed' && endMs <= byMs,
     ).length;
@@ -371,6 +371,8 @@ export class FaultPhase implements BatchPhase<Move> {
     return {
       steps: [...(isIdle ? [{ wait: formatMs(idleRunMs(scenario)) }] : []), ...stepsOf(trial)],
       ...(trial.some(({ type }) => type !== 'fault') && { demandsNoProgress: true, asksDeposed: false }),
+      // A synchronous primary blocks during the cut, which then adds to the outage of the failover.
+      ...(faultsIn(trial).some(({ afterCut }) => afterCut) && { demandsNoProgress: true }),
       ...(trial.some((move) => move.type !== 'fault' && !move.isCalled) && { settleMs: 0 }),
       ...(pace && { electionTimeoutMs: pace.electionTimeoutMs }),
       ...(sequence && pace?.isSlow && { perSecond: scaledPerSecond(pace) }),

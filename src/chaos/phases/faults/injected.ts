@@ -37,9 +37,10 @@ export function injectedIn({
 /** Returns the verbs of the faults that the steps of a trial inject, in order. */
 function verbsOf(trial: readonly SingleFault[]): string {
   return trial
-    .flatMap(({ choice: { verb, goesBackTo }, before, meanwhile, times = 1 }) =>
+    .flatMap(({ choice: { verb, goesBackTo }, before, meanwhile, afterCut, times = 1 }) =>
       Array.from({ length: times }, () => [
         goesBackTo,
+        afterCut && 'partition',
         before?.compacts && 'compact',
         verb,
         meanwhile?.compacts && 'compact',

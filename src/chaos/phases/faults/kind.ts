@@ -19,6 +19,7 @@ import { exclusionsOf, patternComplaints } from './exclusions.ts';
 import { FaultPhase } from './fault-phase.ts';
 import { sharedRemovals } from './membership-sequences.ts';
 import { operationsOf } from './operations.ts';
+import { mayLoseWrites, replicationParts } from './replication.ts';
 import { sequenceParts } from './sequences.ts';
 import { stormParts } from './storm.ts';
 
@@ -35,7 +36,10 @@ export const faultKind: PhaseKind = {
     // The last lines name the setting that such a sequence lacks.
     const isSequence = (pattern: string) =>
       ofSequences.length > 0 && request.sequences.some((file) => file.scenario.name === pattern);
-    const all = [...choices, ...ofEtcd, ...ofStorms, ...ofSequences];
+    const ofReplication = testedClusters(topology)
+      .filter((cluster) => mayLoseWrites(cluster, scenario))
+      .flatMap((cluster) => replicationParts(cluster, topology));
+    const all = [...choices, ...ofEtcd, ...ofStorms, ...ofSequences, ...ofReplication];
     return patternComplaints(scenario.explore, all, (pattern) => isOtherwiseValid(pattern) || isSequence(pattern));
   },
   phasesOf,

@@ -28,8 +28,18 @@ export interface SingleFault {
   readonly afterMs?: number;
   /** The fault ends with the failover, but at the latest after this time. `ms` is then its minimum. */
   readonly failoverMaxMs?: number;
+  /** Present if the fault is the kill of a leader whose replication was cut first. */
+  readonly afterCut?: ReplicationCut | undefined;
   /** It is an essential trial of this cluster under test. These share a stack. */
   readonly cluster?: string;
+}
+
+export interface ReplicationCut {
+  /** The step `names` that the two faults need, or null. */
+  readonly names: Readonly<Record<string, string>> | null;
+  /** The words of the two faults. */
+  readonly cut: string;
+  readonly kill: string;
 }
 
 export interface EtcdChange {

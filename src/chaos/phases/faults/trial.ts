@@ -6,6 +6,7 @@ import { formatMs } from '../../../faults/model/words.ts';
 import { recoveredWithinMs } from '../../scenario/parse-steps.ts';
 import { recovered, type WrittenStep } from '../../search/lab.ts';
 import { type EtcdChange, faultsIn, type Move, type SingleFault, type Trial } from './move.ts';
+import { replicationCutMs, replicationSteps } from './replication.ts';
 import { endingMs, endingSteps, sequenceMs, sequenceSteps } from './sequence-steps.ts';
 import { stormMs, stormSteps } from './storm.ts';
 import { isVaried } from './variations.ts';
@@ -33,6 +34,7 @@ export function stepsOf(moves: Trial): readonly WrittenStep[] {
 
 function faultSteps(fault: SingleFault, trial: Trial, at: number): readonly WrittenStep[] {
   const { ms, idleMs, times, actions = [], before, meanwhile, afterMs, failoverMaxMs } = fault;
+  if (fault.afterCut !== undefined) return replicationSteps(fault.afterCut, failoverMaxMs ?? ms);
   const { words, timing, goesBackTo, staysDown } = fault.choice;
   const half = { wait: formatMs(Math.round(ms / 2)) };
   const restarts = reopenedAfter(trial, at).map((name) => ({ fault: `restart ${shellWord(name)}` }));
@@ -111,10 +113,21 @@ export function trialWords(moves: Trial): string {
     trial,
     'words',
     (
-      { choice: { words, timing, staysDown }, ms, idleMs, times, before, meanwhile, afterMs, failoverMaxMs = ms },
+      {
+        choice: { words, timing, staysDown },
+        ms,
+        idleMs,
+        times,
+        before,
+        meanwhile,
+        afterMs,
+        afterCut,
+        failoverMaxMs = ms,
+      },
       at,
     ) => {
       if (staysDown) return `${words}, for good`;
+      if (afterCut !== undefined) return `cut the replication, then ${words}`;
       if (failoverMaxMs > ms) return `${words}, until a failover${ms > 0 ? ` and for at least ${formatMs(ms)}` : ''}`;
       const restarts = reopenedAfter(trial, at).map((name) => `, then restart ${shellWord(name)}`);
       const command = [
@@ -131,8 +144,8 @@ export function trialWords(moves: Trial): string {
 /** Returns the trial as a clause for people. */
 export function trialSentence(moves: Trial): string {
   const trial = unrolled(moves);
-  const clauseOf = ({ choice, ms, idleMs, times, meanwhile, afterMs }: SingleFault, at: number) =>
-    `${choice.says}${afterMs === undefined ? '' : ` for ${formatMs(ms)}`}${meanwhile?.compacts ? ' during a compaction' : ''}${idleMs === undefined ? '' : ' while the application is idle'}${times === undefined ? '' : ' repeatedly'}${reopenedAfter(trial, at).length === 0 ? '' : ', and a restart follows'}`;
+  const clauseOf = ({ choice, ms, idleMs, times, meanwhile, afterMs, afterCut }: SingleFault, at: number) =>
+    `${choice.says}${afterCut ? ' while its replication is cut' : ''}${afterMs === undefined ? '' : ` for ${formatMs(ms)}`}${meanwhile?.compacts ? ' during a compaction' : ''}${idleMs === undefined ? '' : ' while the application is idle'}${times === undefined ? '' : ' repeatedly'}${reopenedAfter(trial, at).length === 0 ? '' : ', and a restart follows'}`;
   return joined(trial, 'says', clauseOf) || 'the run starts, before any fault';
 }
 
@@ -192,7 +205,9 @@ function moveMs(move: Move): number {
     return (
       (move.type === 'storm' ? stormMs(move) + endingMs(move.ending, move.failoverMs()) : sequenceMs(move)) + recoveryMs
     );
-  const { choice, ms, afterMs = 0, idleMs = 0, times = 1, failoverMaxMs } = move;
+  const { choice, ms, afterMs = 0, idleMs = 0, times = 1, failoverMaxMs, afterCut } = move;
   const faultMs = (isTimed(move) ? ms : 0) + (failoverMaxMs === undefined ? 0 : failoverGuessMs);
-  return faultMs + (choice.operation?.ms ?? 0) + afterMs + idleMs + times * recoveryMs;
+  return (
+    (afterCut ? replicationCutMs : 0) + faultMs + (choice.operation?.ms ?? 0) + afterMs + idleMs + times * recoveryMs
+  );
 }

@@ -1,7 +1,7 @@
 /** Puts single faults, pairs and the other trials into words, and says how many a search has tried. Pure. */
 import { counted, firstOf, listed } from '../../../base/english.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
-import { inconclusiveClause } from '../../search/ledger.ts';
+import { cutOffSentences, hasRun, inconclusiveClause } from '../../search/ledger.ts';
 import type { Wording } from '../../search/phase.ts';
 import type { TrialResult } from '../../search/result.ts';
 import type { Shard } from '../../search/selection.ts';
@@ -72,7 +72,7 @@ function progressText(all: readonly FaultEntry[]): string {
 function sharesText(entries: readonly FaultEntry[]): string {
   const shares = nouns.flatMap((noun) => {
     const planned = entries.filter((entry) => nounOf(entry) === noun);
-    const count = planned.filter(({ outcome }) => outcome !== 'not-tried').length;
+    const count = planned.filter(hasRun).length;
     return planned.length === 0 ? [] : `${count} of ${counted(planned.length, noun)}`;
   });
   return shares.length === 0 ? 'no fault' : listed(shares, 'and');
@@ -84,12 +84,13 @@ function summarySentences(all: readonly FaultEntry[], namesMax: number): readonl
   const leftOut = all.length - entries.length;
   const verbsOf = (some: readonly FaultEntry[]) =>
     new Set(some.flatMap(({ trial }) => trial.map((move) => (move.type === 'fault' ? move.choice.verb : move.type))));
-  const run = entries.filter(({ outcome }) => outcome !== 'not-tried');
+  const run = entries.filter(hasRun);
   const sequences = run.flatMap(({ trial }) => sequencesIn(trial));
   const tried = new Set([...verbsOf(run), ...sequences.flatMap(sequenceVerbs)]);
   const untried = [...verbsOf(all)].filter((verb) => !tried.has(verb)).sort();
   return [
     `Tried ${sharesText(entries)}${inconclusiveClause(entries)}.`,
+    ...cutOffSentences(entries, trialWords, namesMax),
     ...(leftOut === 0 ? [] : [`The plan leaves out ${counted(leftOut, 'more single fault')}.`]),
     ...(untried.length === 0 ? [] : [`Never tried: ${firstOf(untried, namesMax)}.`]),
   ];

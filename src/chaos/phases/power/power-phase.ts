@@ -120,7 +120,7 @@ export class PowerPhase implements BatchPhase<Cut> {
     return true;
   }
 
-  completedIn({ result }: Ran, batch: readonly Entry<Cut>[]): number {
+  completedIn({ result }: Pick<Ran, 'result'>, batch: readonly Entry<Cut>[]): number {
     const waits = result.steps.filter(({ until, outcome }) => until !== undefined && outcome === 'passed');
     const restarts = batch.filter(({ trial }) => trial.some(({ after }) => after !== undefined));
     return Math.max(0, waits.length - restarts.length);

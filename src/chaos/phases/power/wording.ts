@@ -1,7 +1,7 @@
 /** Puts power failures at file calls into words. Pure. */
 import { counted } from '../../../base/english.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
-import { isTried } from '../../search/ledger.ts';
+import { cutOffSentences, hasRun } from '../../search/ledger.ts';
 import type { Entry, Failure, FailureText, Wording } from '../../search/phase.ts';
 import type { TrialResult } from '../../search/result.ts';
 import type { Cut, Trial } from './cut.ts';
@@ -48,14 +48,17 @@ export function powerWording({ explore }: Scenario): Wording<Cut> {
     },
 
     progress(entries: readonly Entry<Cut>[]): string {
-      return `${entries.filter(isTried).length} of ${counted(entries.length, 'power failure')} at file calls tried`;
+      return `${entries.filter(hasRun).length} of ${counted(entries.length, 'power failure')} at file calls tried`;
     },
 
-    summary(entries: readonly Entry<Cut>[]): readonly string[] {
+    summary(entries: readonly Entry<Cut>[], namesMax: number): readonly string[] {
       if (entries.length === 0) return [];
       const missed = entries.filter(({ hasMissed }) => hasMissed).length;
-      const tried = `Tried ${entries.filter(isTried).length} of ${counted(entries.length, 'power failure')} at file calls`;
-      return [`${tried}${missed === 0 ? '' : `; ${missed} more did not count`}.`];
+      const tried = `Tried ${entries.filter(hasRun).length} of ${counted(entries.length, 'power failure')} at file calls`;
+      return [
+        `${tried}${missed === 0 ? '' : `; ${missed} more did not count`}.`,
+        ...cutOffSentences(entries, (trial) => this.describe(trial).faults, namesMax),
+      ];
     },
   };
 }

@@ -100,6 +100,8 @@ export class Failovers implements Check {
    */
   restMs(): number {
     const { participants } = this.#context.run;
+    // A rest would prolong the active fault.
+    if (this.#context.faults.timeline.active.length > 0) return 0;
     if (declaredClusters(participants).every((name) => mainRafts(participants).includes(name))) return 0;
     const complete = this.#all.filter(({ problem }) => problem === null);
     return Math.max(restMinMs, ...complete.map((failover) => this.#lastedMs(failover)));
@@ -141,7 +143,7 @@ export class Failovers implements Check {
     await Promise.all(this.#all.map(({ ended }) => ended));
   }
 
-  #isJudged({ cluster }: Failover): boolean {
+  #isJudged({ cluster }: Pick<Failover, 'cluster'>): boolean {
     return mainRafts(this.#context.run.participants).includes(cluster);
   }
 
@@ -193,17 +195,17 @@ export class Failovers implements Check {
   #begin(fault: FaultFacts): void {
     const { run, clock, faults } = this.#context;
     const injection = injectionOf(fault);
-    if (
-      faults.timeline.active.length > 1 ||
-      this.of(fault.id) !== undefined ||
-      injection === null ||
-      !takesOneAway(injection)
-    )
-      return;
+    if (this.of(fault.id) !== undefined || injection === null || !takesOneAway(injection)) return;
     const isAway = ({ name }: { readonly name: string }) => fault.targets.includes(name);
     const members = clustersOf(run.observer.observation().processes).find((cluster) => cluster.some(isAway)) ?? [];
     const [away, others] = [members.find(isAway), members.filter((member) => !isAway(member))];
     if (away === undefined || others.length === 0 || !others.every(isBack)) return;
+    // A cut of the absent member's own links takes nothing from the others. `expect.failover` still requires a single fault.
+    const isHarmless = ({ links }: FaultFacts) =>
+      !this.#isJudged({ cluster: clusterNameOf(away) }) &&
+      links.length > 0 &&
+      links.every(({ from, to }) => from === away.name || to === away.name);
+    if (!faults.timeline.active.every(({ fault: other }) => other.id === fault.id || isHarmless(other))) return;
     const { calls = [], events } = run.observer.observation();
     const isMember = (name: string) => members.some((member) => member.name === name);
     const peers = withVotes(run.participants, run.observer.observation()).filter(({ name }) => isMember(name));

@@ -16,7 +16,7 @@ import { type MemberState, newestLeader, standingsText, type Unmet, unmetState }
 import { assignNames, type NamedRoles, type Names, withNames } from '../../scenario/names.ts';
 import { type Action, pastSnapshot } from '../../scenario/scenario.ts';
 import type { Task } from '../../scenario/schedule.ts';
-import { steerableRaft } from '../../tested-clusters.ts';
+import { nameableCluster } from '../../tested-clusters.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { pause } from '../waits.ts';
 import { Installs } from './installs.ts';
@@ -81,11 +81,11 @@ export class MemberSteps {
     return this.measuredElectionMs ?? this.#givenElectionMs;
   }
 
-  /** The voting members. Lint has made sure that there is a Raft. */
+  /** The voting members. Lint has made sure that there is a cluster. */
   get members(): readonly string[] {
     const { participants, observer } = this.#context.run;
-    const raft = steerableRaft(withVotes(participants, observer.observation()));
-    return raft.ok ? namesOf(electorateAmong(raft.value).voters) : [];
+    const cluster = nameableCluster(withVotes(participants, observer.observation()));
+    return cluster.ok ? namesOf(electorateAmong(cluster.value).voters) : [];
   }
 
   /** The members that the steps have named so far. */

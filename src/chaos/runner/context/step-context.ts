@@ -68,6 +68,7 @@ export class StepContext {
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
   readonly isFair: boolean;
+  readonly isFromSearch: boolean;
   /** Whether the scenario has `awaitEtcd`. Probes then get the time for a client's back-off after a long outage of etcd. */
   readonly awaitsEtcd?: boolean;
   /** The start of each polled probe's last attempt, by name. Null unless that attempt succeeded. */
@@ -76,6 +77,10 @@ export class StepContext {
   readonly unprovenProbes = new Set<string>();
   /** The probes that have failed, and are still down long after their limit. */
   readonly lostProbes = new Set<string>();
+  /** By name: whether a probe that faults do not excuse any more has neither come back nor missed its limit yet. */
+  readonly recoveringProbes = new Map<string, () => boolean>();
+  /** The URL, port or command of each `expect` that a step has met, and the time of its good response. */
+  readonly metExpectations: { readonly subject: string; readonly atMs: number }[] = [];
   /** The variables that describe the last action to commands and URLs. */
   actionVariables: Readonly<Record<string, string>> = {};
   readonly #violated = new AbortController();
@@ -100,6 +105,7 @@ export class StepContext {
       (text) => this.qualify('slow-start', text),
     );
     this.isFair = options.scenario.isFair;
+    this.isFromSearch = options.scenario.isFromSearch === true;
     this.awaitsEtcd = options.scenario.awaitEtcd !== undefined;
     this.faults = options.faults ?? new FaultWatch(options.run.observer, this.clock);
     this.assertions = new AssertionFiles(options.logs, this.clock, () => this.noteViolation());

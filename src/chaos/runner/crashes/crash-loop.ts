@@ -5,6 +5,9 @@ import type { Span } from '../../result/result.ts';
 export const crashGraceMs = 30_000;
 const loopCrashesMin = 3;
 export const uptimeMinMs = 5_000;
+/** How long restarted processes are watched: enough for three crashes, each after the longest uptime that is required. */
+export const stabilityTimeoutMs = 120_000;
+export const stabilityPollMs = 200;
 
 /**
  * Returns how long a process must stay up after the last heal: twice as long as it has lately taken to crash without a
@@ -18,10 +21,15 @@ export function requiredUptimeMs(lives: readonly Span[], faults: readonly Span[]
   return Math.min(crashGraceMs, Math.max(uptimeMinMs, 2 * Math.max(...undisturbed)));
 }
 
-/** Whether it has crashed repeatedly since `healMs`, last beyond the grace period and after the steps have ended. */
-export function isCrashLoop(lives: readonly Span[], healMs: number, stepsEndMs: number): boolean {
+/** Whether a process has crashed repeatedly since `healMs`, last beyond the grace period and after the steps have ended. */
+export function isCrashLoop(
+  lives: readonly Span[],
+  healMs: number,
+  stepsEndMs: number,
+  graceMs = crashGraceMs,
+): boolean {
   const late = lives.filter(({ toMs }) => toMs > healMs);
-  return late.length >= loopCrashesMin && late.some(({ toMs }) => toMs > Math.max(healMs + crashGraceMs, stepsEndMs));
+  return late.length >= loopCrashesMin && late.some(({ toMs }) => toMs > Math.max(healMs + graceMs, stepsEndMs));
 }
 
 /** Returns the end of the last fault, or `earliestMs` if that is later. */

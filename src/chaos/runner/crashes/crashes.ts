@@ -52,6 +52,14 @@ export interface Stability {
   readonly isLooping: boolean;
 }
 
+/** A process that its policy has restarted. */
+interface Restarted extends Omit<Stability, 'isLooping'> {
+  /** Its instances that have crashed, from their start to their exit. */
+  readonly lives: readonly Span[];
+  /** The end of the last fault, or the start of the run. */
+  readonly healMs: number;
+}
+
 /** The part of a run in which crashes show. */
 export interface WatchedRun extends Pick<Run, 'application' | 'onExit' | 'listen'> {
   readonly supervisor: Pick<Run['supervisor'], 'processes'>;
@@ -187,6 +195,14 @@ export class Crashes {
   async stability(faults: readonly Span[]): Promise<readonly Stability[]> {
     this.#stepsEndMs ??= this.#clock.monotonicMs();
     const stepsEndMs = this.#stepsEndMs;
+    return (await this.restarts(faults)).map(({ lives, healMs, ...uptime }) => ({
+      ...uptime,
+      isLooping: isCrashLoop(lives, healMs, stepsEndMs),
+    }));
+  }
+
+  /** Resolves to the processes that their policy has restarted, apart from periodic jobs. */
+  async restarts(faults: readonly Span[]): Promise<readonly Restarted[]> {
     const healMs = lastHealMs(faults, this.#startMs);
     const byName = groupBy(await this.#unexplained(), ({ name }) => name);
     return this.#run.supervisor.processes.flatMap((process) => {
@@ -208,7 +224,8 @@ export class Crashes {
         name,
         uptimeMs: Math.max(0, this.#clock.monotonicMs() - Math.max(healMs, upSinceMs(process, this.#clock))),
         requiredMs: requiredUptimeMs(lives, faults),
-        isLooping: isCrashLoop(lives, healMs, stepsEndMs),
+        lives,
+        healMs,
       };
     });
   }

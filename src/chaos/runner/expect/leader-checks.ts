@@ -14,7 +14,7 @@ import type { FaultImpact } from '../clusters/fault-impact.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { type ObservedRun, topologyOf } from '../faults/observed-run.ts';
-import { type Gap, gapEndedByHeal } from '../faults/under-fault.ts';
+import { gapEndedByHeal, whileQuorumIsLeft } from '../faults/under-fault.ts';
 import { inconclusive } from '../judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
 
@@ -130,7 +130,7 @@ export class LeaderChecks implements Check {
     const excuse = gaps.some(({ excusedMs }) => excusedMs > 0) ? ', not counting the time that faults excuse' : '';
     const detail = `at most ${Math.round(longestMs)} ms without a leader${excuse}`;
     if (longestMs <= limitMs) {
-      for (const { group, when } of gaps) this.#warnIfEndedByHeal({ check: 'leaderless', groups: [group], ...when });
+      for (const { group, when } of gaps) this.#warnIfEndedByHeal(group, when);
       const seen = this.#timeline.periods.filter((period) => ids.includes(period.cluster)).length;
       const coverage = [{ what: 'leaders', phase: 'run', required: 1, seen, advice: 'add wait: leader' }] as const;
       return { kind: 'leaderless', outcome: 'passed', detail, coverage };
@@ -145,9 +145,10 @@ export class LeaderChecks implements Check {
     );
   }
 
-  #warnIfEndedByHeal(gap: Gap): void {
+  #warnIfEndedByHeal(group: string, when: Span): void {
     const { faults, run } = this.#context;
-    const warning = gapEndedByHeal(gap, faults.timeline.records, topologyOf(run));
+    const gap = { check: 'leaderless', name: 'leaderless', ...when } as const;
+    const warning = gapEndedByHeal(gap, faults.timeline.records, whileQuorumIsLeft([group], topologyOf(run)));
     if (warning !== null) this.#context.qualify(warning.code, warning.text, 0);
   }
 

@@ -1,7 +1,8 @@
 /**
  * Decides which outages the active faults excuse in a scenario with `fair: true`: those that no correct application
  * could avoid. Pure. There are two rules:
- * - `isExcused` says whether a probe may fail. Every cluster needs a quorum, and a stopping fault cuts all its links.
+ * - `isExcused` says whether a probe may fail. A cluster needs a quorum, unless the caller names a member that serves
+ *   without a quorum (`standbys.ts`). A stopping fault cuts all its links.
  * - `isLost` says whether a cluster may be without a leader and refuse writes. A primary with standbys needs no quorum,
  *   and only a severed link counts as cut.
  *
@@ -87,16 +88,17 @@ export function isLost(
 
 /**
  * Whether the faults excuse a failure of the probe. `asked` are the processes whose ports the probe names. If the probe
- * has `needs`, only the groups listed there count as dependencies.
+ * has `needs`, only the groups listed there count as dependencies. Each member in `servesAlone` is enough for its cluster.
  */
 export function isExcused(
   probe: Probe,
   asked: readonly Participant[],
   topology: Topology,
   faults: readonly Fault[],
+  servesAlone: readonly string[] = [],
 ): boolean {
   const turns = turnsOf(faults);
-  if (turns !== null) return turns.some((turn) => isExcused(probe, asked, topology, turn));
+  if (turns !== null) return turns.some((turn) => isExcused(probe, asked, topology, turn, servesAlone));
 
   const { check, needs } = probe;
   const allowed = topology.participants.filter(
@@ -108,9 +110,10 @@ export function isExcused(
   const dependencies = new Map(topology.participants.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
 
   // 1. The probe's process is down, or lacks a dependency.
-  const working = workingOf(dependencies, topology, faults);
+  const working = workingOf(dependencies, topology, faults, servesAlone);
   const isWorking = (peer: Participant) => working.has(peer);
-  if (!asked.every(isWorking) || groups.some((group) => !hasEnough(topology, group, isWorking))) return true;
+  if (!asked.every(isWorking) || groups.some((group) => !hasEnough(topology, group, isWorking, servesAlone)))
+    return true;
 
   // 2. The probe's process is slowed.
   if (faults.some((fault) => fault.harm === 'slows' && asked.some(({ name }) => hits(fault, name)))) return true;
@@ -184,7 +187,12 @@ function dependenciesOf(peer: Participant, topology: Topology, allowed: readonly
 }
 
 /** Returns the participants that run, and reach enough working participants of each group that they depend on. */
-function workingOf(dependencies: Dependencies, topology: Topology, faults: readonly Fault[]): ReadonlySet<Participant> {
+function workingOf(
+  dependencies: Dependencies,
+  topology: Topology,
+  faults: readonly Fault[],
+  servesAlone: readonly string[],
+): ReadonlySet<Participant> {
   const stops = faults.filter(({ harm }) => harm === 'stops');
   const stopped = faults.filter((fault) => stopsCluster(fault, topology)).flatMap(({ targets }) => targets);
   const stoppedGroups = groupsOf(topology.participants.filter(({ name }) => stopped.includes(name)));
@@ -197,7 +205,7 @@ function workingOf(dependencies: Dependencies, topology: Topology, faults: reado
   );
   const working = new Set(running);
   const reaches = ({ name }: Participant, group: string) =>
-    hasEnough(topology, group, (other) => working.has(other) && !cut.has(`${name}>${other.name}`));
+    hasEnough(topology, group, (other) => working.has(other) && !cut.has(`${name}>${other.name}`), servesAlone);
 
   // An outage spreads to the callers of each stuck participant, until no further participant is stuck.
   for (;;) {
@@ -207,11 +215,17 @@ function workingOf(dependencies: Dependencies, topology: Topology, faults: reado
   }
 }
 
-/** A cluster needs a quorum. Any other group needs one replica, and a task counts only in a group of tasks. */
-function hasEnough(topology: Topology, group: string, counts: (peer: Participant) => boolean): boolean {
+/** A cluster needs a quorum, or a member that serves alone. Any other group needs one replica, and a task counts only in a group of tasks. */
+function hasEnough(
+  topology: Topology,
+  group: string,
+  counts: (peer: Participant) => boolean,
+  servesAlone: readonly string[],
+): boolean {
   const peers = peersIn(topology, group);
   const { voters, needed } = electorateAmong(peers);
   const available = voters.filter(counts);
+  if (available.some((member) => canLead(member) && servesAlone.includes(member.name))) return true;
   if (peers.some(isInCluster)) return available.length >= needed && (available.length === 0 || available.some(canLead));
 
   const started = peers.filter(({ name }) => !topology.tasks.includes(name));

@@ -1,7 +1,7 @@
 /**
- * Decides whether a check has passed under its fault. One that succeeds only after the fault has ended proves nothing
+ * Decides whether a check has passed under its fault. A check that succeeds only after the fault has ended proves nothing
  * about that fault: with `kill leader --for 1s`, a cluster that cannot fail over elects a leader when the member is back.
- * Scenarios and the libraries compare the times here. All times are on the clock of the run. Pure.
+ * `check-timing.ts` has the rule of each check. All times are on the clock of the run. Pure.
  */
 
 import { listed } from '../../../base/english.ts';
@@ -9,49 +9,62 @@ import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
-import { clustersOf, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
+import { clustersOf, soleMembers, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import type { Span } from '../../result/result.ts';
 import type { Topology } from '../../topology.ts';
+import { type CheckName, type CheckWith, missingIn, timingOf } from './check-timing.ts';
 import { isLost } from './outages.ts';
 import type { FaultRecord } from './timeline.ts';
 
 /** A check from its start until its success. */
 export interface Success extends Span {
-  /** What it is called in a sentence, such as `the wait for a new leader`. */
-  readonly name: string;
-  /** It runs the user's own code, which may be meant to outlast a fault. That has a code of its own. */
-  readonly mayBeLong?: boolean;
+  readonly check: CheckName;
+  /** The members that the check is about, if it names any. */
+  readonly members?: readonly string[] | undefined;
 }
 
-/** A time without a leader, or without an acknowledged write, that has stayed within its limit. */
+/** A time without a leader, an acknowledged write or a good response, which has stayed within its limit. */
 export interface Gap extends Span {
-  readonly check: 'leaderless' | 'writeGap';
-  /** The clusters that were measured. */
-  readonly groups: readonly string[];
+  readonly check: CheckWith<'gap'>;
+  /** What the user's file calls the check, such as `writeGap` or `probe page`. */
+  readonly name: string;
+  /** Present if a request has failed: when the last good request before the gap began. */
+  readonly lastGoodMs?: number;
+  /** A heal that is announced this long after the gap has still ended it. The default is 0. */
+  readonly slackMs?: number;
 }
+
+/** Whether a correct system would have ended the gap before the heal of `healed`. `faults` were active during the gap. */
+export type GapJudge = (healed: FaultRecord['fault'], faults: readonly FaultRecord['fault'][]) => boolean;
 
 /** Some ordinary pause between two writes contains every heal. Only a longer part of a gap is due to a fault. */
 const gapUnderFaultMinMs = 200;
 
 /**
- * Returns a warning if the check began under a timed fault, and succeeded only after that fault had ended. So does a
- * check that was already waiting, as in `parallel`. The user's own code may be a workload that spans several faults.
+ * Returns a warning if the check has the rule `success`, began under a timed fault, and succeeded only after that fault
+ * had ended. A check that was already waiting gets the warning too, as in `parallel`, unless it runs the user's own code:
+ * that code may be a workload that spans several faults.
  */
 export function lateSuccess(
-  { name, mayBeLong, fromMs, toMs }: Success,
+  { check, members = [], fromMs, toMs }: Success,
   records: readonly FaultRecord[],
+  now: Observation,
 ): Qualifier | null {
+  const timing = timingOf(check);
+  if (timing.rule !== 'success') return null;
+  const { name, mayBeLong, sparesNamedMember } = timing;
+
+  // A cluster of one member cannot fail over, so a check under a fault on that member is about the recovery.
+  const sole = soleMembers(now);
+  if (check === 'wait leader' && sole.length === clustersOf(now.processes).length) return null;
+  const spared = [...sole, ...(sparesNamedMember ? members : [])];
   const expired = records.find((record) => {
+    const { healsMs, targets } = record.fault;
+    if (healsMs === null || isMeantToStop(record) || targets.some((target) => spared.includes(target))) return false;
     const endMs = endOf(record);
-    return (
-      record.fault.healsMs !== null &&
-      !isMeantToStop(record) &&
-      (record.fromMs <= fromMs || mayBeLong !== true) &&
-      fromMs < endMs &&
-      endMs <= toMs
-    );
+    return (record.fromMs <= fromMs || !mayBeLong) && fromMs < endMs && endMs <= toMs;
   });
   if (expired === undefined) return null;
 
@@ -63,27 +76,51 @@ export function lateSuccess(
 }
 
 /**
- * Returns a warning if the gap lasted until a heal although the faults had left a quorum. The limit then has measured
- * the length of the fault, and not the failover. The gap must cover at least half of the fault.
+ * Returns a warning if the gap lasted until a heal, although a correct system would have ended the gap under the fault.
+ * The limit then has measured the length of the fault, and not the failover.
  */
-export function gapEndedByHeal(gap: Gap, records: readonly FaultRecord[], topology: Topology): Qualifier | null {
+export function gapEndedByHeal(gap: Gap, records: readonly FaultRecord[], isAvoidable: GapJudge): Qualifier | null {
   const lasting = records.filter(isLasting);
   const ended = lasting.find((record) => {
-    const endMs = endOf(record);
-    const underFaultMs = endMs - Math.max(gap.fromMs, record.fromMs);
-    if (endMs > gap.toMs || underFaultMs < Math.max(gapUnderFaultMinMs, (endMs - record.fromMs) / 2)) return false;
-    const others = lasting.filter((other) => other.fromMs < endMs && gap.fromMs < endOf(other));
-    const faults = others.map(({ fault }) => fault);
-    return !others.some(isMeantToStop) && !gap.groups.some((group) => isLost(group, topology, faults));
+    if (!lastsUntilHeal(gap, record)) return false;
+    const during = lasting.filter((other) => other.fromMs < endOf(record) && gap.fromMs < endOf(other));
+    const faults = during.map(({ fault }) => fault);
+    return !during.some(isMeantToStop) && isAvoidable(record.fault, faults);
   });
   if (ended === undefined) return null;
 
-  const missing = gap.check === 'leaderless' ? 'a leader' : 'an acknowledged write';
+  const seen = `${gap.name}: the ${durationText(gap.toMs - gap.fromMs)} without ${missingIn(gap.check)} ended only after the heal of \`${ended.fault.command}\``;
+  if (gap.check !== 'probe')
+    return qualifier(
+      'gap-ended-by-heal',
+      `${seen}, although a quorum was left: let the fault last longer than the limit`,
+    );
+  const steps = ended.fault.healsMs === null ? 'add' : 'drop `for`, and add';
   return qualifier(
     'gap-ended-by-heal',
-    `${gap.check}: the ${durationText(gap.toMs - gap.fromMs)} without ${missing} ended only after the heal of ` +
-      `\`${ended.fault.command}\`, although a quorum was left: let the fault last longer than the limit`,
+    `${seen}, so an application that never fails over would pass too: ${steps} the step { wait: recovered } before the heal`,
   );
+}
+
+/** Returns the judge of a gap in these clusters: a cluster with a quorum must elect a leader, and accept writes. */
+export function whileQuorumIsLeft(groups: readonly string[], topology: Topology): GapJudge {
+  return (_healed, faults) => !groups.some((group) => isLost(group, topology, faults));
+}
+
+/**
+ * Whether the fault has caused the gap, and the gap has lasted until the end of the fault. A gap without a failed request
+ * must cover half of the fault. After a failed request, a shorter gap counts: a member that is killed and healed at once
+ * is back only later, so the first failure may even follow the heal.
+ */
+function lastsUntilHeal({ fromMs, toMs, lastGoodMs, slackMs = 0 }: Gap, record: FaultRecord): boolean {
+  const endMs = endOf(record);
+  if (endMs > toMs + slackMs || toMs <= record.fromMs) return false;
+
+  const underFaultMs = endMs - Math.max(fromMs, record.fromMs);
+  if (lastGoodMs === undefined) return underFaultMs >= Math.max(gapUnderFaultMinMs, (endMs - record.fromMs) / 2);
+  const { injectedMs, effectiveMs } = record.fault;
+  const wasGoodUnderFault = lastGoodMs > record.fromMs + (effectiveMs ?? injectedMs) - injectedMs;
+  return underFaultMs >= gapUnderFaultMinMs || !wasGoodUnderFault;
 }
 
 /** Returns a warning if faults have hit members of etcd, but none of the first cluster, which the load uses. */

@@ -17,7 +17,7 @@ import { excuseWriteGap } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { MemberWrites, probeKey } from '../expect/member-writes.ts';
 import { topologyOf } from '../faults/observed-run.ts';
-import { gapEndedByHeal, uncheckedCluster } from '../faults/under-fault.ts';
+import { gapEndedByHeal, uncheckedCluster, whileQuorumIsLeft } from '../faults/under-fault.ts';
 import { inconclusive } from '../judge.ts';
 import type { ScenarioRequest } from '../request.ts';
 import { commandLoad } from './command-load.ts';
@@ -190,8 +190,8 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
     const { run, faults } = this.#context;
     const warn = (warning: Qualifier | null) => warning && this.#context.qualify(warning.code, warning.text, 0);
     const onGap = (fromMs: number, toMs: number) => {
-      const gap = { check: 'writeGap', groups, fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) } as const;
-      warn(gapEndedByHeal(gap, faults.timeline.records, topologyOf(run)));
+      const gap = { check: 'history', name: 'writeGap', fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) } as const;
+      warn(gapEndedByHeal(gap, faults.timeline.records, whileQuorumIsLeft(groups, topologyOf(run))));
     };
     if (scenario.load.type === 'plan') warn(uncheckedCluster(faults.timeline.records, run.observer.observation()));
     return load

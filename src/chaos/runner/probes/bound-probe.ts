@@ -1,6 +1,7 @@
 /** Binds a probe to a run: resolves `ready: NAME`, and finds the ports that the probe checks. */
 
 import { invariant } from '../../../base/assert.ts';
+import type { Participant } from '../../../supervisor/participant.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
 import { type Check, isEventCheck, targetOf } from '../../../supervisor/ready/check.ts';
 import { expandRequest } from '../../../supervisor/ready/request.ts';
@@ -50,6 +51,16 @@ function bindReadyProbe(
     return { ...times, result: result.type === 'wrong' ? { ...result, type: 'unavailable' } : result };
   };
   return { ...probe, check, process, ports: portsOf(check, context), everyMs, timeoutMs, attempt };
+}
+
+/** Returns the processes that the probe sends its requests to. Empty if no port or ready check names a process. */
+export function askedBy(
+  { process, ports }: Pick<BoundProbe, 'process' | 'ports'>,
+  participants: readonly Participant[],
+): readonly Participant[] {
+  return participants.filter(
+    ({ name, addresses }) => name === process || addresses.some(({ port }) => ports.includes(port)),
+  );
 }
 
 function portsOf(check: BoundProbe['check'], context: ProbeContext): readonly number[] {

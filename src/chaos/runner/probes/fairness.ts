@@ -34,6 +34,11 @@ export class Excuse {
     this.#backOffEndMs = Math.max(this.#backOffEndMs, endMs);
   }
 
+  /** Whether the probe has neither come back nor missed its limit since a fault last excused it. */
+  get isOpen(): boolean {
+    return this.#excusedUntilMs() > this.#settledMs;
+  }
+
   /** Faults that were over at this moment excuse nothing any more. */
   expire(atMs = Number.NEGATIVE_INFINITY): void {
     if (atMs > this.#settledMs) this.#settle(atMs);

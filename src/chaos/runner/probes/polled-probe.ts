@@ -11,6 +11,7 @@ import { pause } from '../waits.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
 import { ProbeCoverage } from './probe-coverage.ts';
+import { type ProbeGap, ProbeGaps } from './probe-gaps.ts';
 import { type Attempt, ProbeTally } from './probe-tally.ts';
 
 /** How long an outage may last beyond the end of the run if `good` is the only limit on it. */
@@ -50,6 +51,8 @@ export interface PollOptions {
 export interface ProbeReport {
   readonly verdict: Conclusion;
   readonly result: ProbeResult;
+  /** Absent for a probe of output. */
+  readonly gaps?: readonly ProbeGap[];
 }
 
 /** Polls until the run ends, then once more, then until an open outage ends or exceeds its limit. Never rejects. */
@@ -75,6 +78,7 @@ export async function pollProbe(
   // A failure counts only if it remains when the times in which the machine stood still are left out.
   const unstalled = new ProbeTally(probe, startMs);
   const observed = new ProbeCoverage(probe);
+  const gaps = new ProbeGaps();
   const fromMs = clock.monotonicMs();
   let lingerEndMs = 0;
   let successes = 0;
@@ -87,6 +91,7 @@ export async function pollProbe(
       if (interrupted.aborted) break;
       const attempt: Attempt = { ...timed, isUnderCut: isUnderCut(timed.askedMs) };
       observed.add(attempt);
+      gaps.add(attempt);
       excuse?.expire(idleGate.periods.at(-1)?.toMs);
       const weighed = excuse === undefined ? attempt : excuse.weigh(attempt);
       const maySkip = endMs === null || clock.monotonicMs() < endMs + lastOutageMs;
@@ -118,7 +123,8 @@ export async function pollProbe(
   } catch (error) {
     cutShort = `cannot run the probe: ${messageOf(error)}`;
   }
-  const result = { name, fromMs, toMs: clock.monotonicMs(), bad: tally.bad, excused: tally.excusedWrongAnswers };
+  const { bad, responses, excusedWrongAnswers: excused } = tally;
+  const result = { name, fromMs, toMs: clock.monotonicMs(), bad, responses, excused };
   const coverage = observed.coverage(faults(), fromMs, idleGate.periods);
   const verdict = tally.verdict(coverage, cutShort !== null);
   // An outage that was cut short might have ended in time.
@@ -126,7 +132,7 @@ export async function pollProbe(
     const isExcused = unstalled.verdict(coverage).outcome !== 'failed';
     return { result, verdict: isExcused ? blameMachine(verdict, stalls.within(result)) : verdict };
   }
-  if (cutShort === null) return { result, verdict };
+  if (cutShort === null) return { result, verdict, gaps: gaps.all };
   return {
     result,
     verdict: { outcome: 'inconclusive', code: 'ended-early', detail: `${cutShort}; ${verdict.detail}` },

@@ -4,7 +4,7 @@ import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { AttemptFailure } from '../../../supervisor/ready/check.ts';
 import { clockText } from '../../evidence/time-scale.ts';
 import type { Coverage } from '../../history/coverage.ts';
-import type { CheckCode, Conclusion, Span } from '../../result/result.ts';
+import type { CheckCode, Conclusion, ResponseCounts, Span } from '../../result/result.ts';
 import { addWrongAnswers, type WrongAnswers, wrongAnswerText } from '../../result/wrong-answers.ts';
 import type { PolledProbe } from '../../scenario/scenario.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';
@@ -70,6 +70,10 @@ export class ProbeTally {
   /** The outages, and the responses that were too slow. */
   get bad(): readonly Span[] {
     return this.#bad;
+  }
+
+  get responses(): ResponseCounts {
+    return { all: this.#attempts + this.#excused, good: this.#attempts - this.#failures, excused: this.#excused };
   }
 
   /** The start of the current outage, or null. */
@@ -187,9 +191,9 @@ export class ProbeTally {
         : [];
       return { outcome: 'failed', detail: [...problems, ...hint].join('; '), ...this.#cause() };
     }
+    const { all, good, excused } = this.responses;
     const facts = [
-      `${this.#attempts - this.#failures} of ${this.#attempts} answers were good`,
-      ...(this.#excused === 0 ? [] : [`faults excuse ${this.#excused} more`]),
+      `${good} of ${all} answers were good${excused === 0 ? '' : `, and faults excuse ${excused} of the others`}`,
       ...(this.#longest === null ? [] : [`the longest outage lasted ${durationText(lengthOf(this.#longest))}`]),
       `the slowest answer took ${durationText(lengthOf(this.#slowest))}${this.#excused === 0 ? '' : ', not counting excused delays'}`,
     ];

@@ -2,14 +2,16 @@
 
 import { setMaxListeners } from 'node:events';
 import type { Run } from '../../../run/run.ts';
+import { targetOf } from '../../../supervisor/ready/check.ts';
 import type { CheckReport, ProbeResult } from '../../result/result.ts';
 import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { expandCheck } from '../context/timed-attempt.ts';
-import type { ObservedRun } from '../faults/observed-run.ts';
+import { type ObservedRun, topologyOf } from '../faults/observed-run.ts';
 import { pause } from '../waits.ts';
 import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts';
-import { followFaults } from './excuses.ts';
+import { outageEndedByHeal } from './ended-by-heal.ts';
+import { type FollowedFaults, followFaults } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
 
@@ -25,6 +27,10 @@ type ProbesContext = ProbeContext &
     | 'goodMs'
     | 'unprovenProbes'
     | 'lostProbes'
+    | 'recoveringProbes'
+    | 'metExpectations'
+    | 'isFromSearch'
+    | 'qualify'
     | 'noteViolation'
     | 'admits'
   > & { readonly run: ObservedRun & Pick<Run, 'listen' | 'allUnfinished'> };
@@ -115,6 +121,7 @@ export class Probes {
       new Promise<void>((asked) => {
         const context = this.#context;
         const fairness = followFaults(probe, context, this.#listening.signal);
+        if (fairness.isRecovering) context.recoveringProbes.set(probe.name, fairness.isRecovering);
         context.unprovenProbes.add(probe.name);
         const onAttempt = (goodMs: number | null, isViolated: boolean) => {
           context.goodMs.set(probe.name, goodMs);
@@ -123,7 +130,8 @@ export class Probes {
           asked();
         };
         const onOutage = (staysDown: boolean) => void context.lostProbes[staysDown ? 'add' : 'delete'](probe.name);
-        this.#polls.push(pollProbe(probe, context, { ...options, ...fairness, onAttempt, onOutage }).finally(asked));
+        const polled = pollProbe(probe, context, { ...options, ...fairness, onAttempt, onOutage }).finally(asked);
+        this.#polls.push(polled.then((report) => withSuccessor(report, fairness)));
       });
     await Promise.all(this.#polled.map(askOnce));
   }
@@ -140,7 +148,21 @@ export class Probes {
     this.#ending.abort();
     const reports = await Promise.all(this.#polls);
     this.#failed = this.#polled.filter((_, at) => reports[at]?.verdict.outcome === 'failed');
+    for (const [at, probe] of this.#polled.entries()) this.#warnIfEndedByHeal(probe, reports[at]);
     return this.#checksOf(reports);
+  }
+
+  /** A search chooses short faults on purpose, and tests the failover in other trials. */
+  #warnIfEndedByHeal(probe: BoundProbe, report: ProbeReport | undefined): void {
+    const { run, faults, metExpectations, isFromSearch } = this.#context;
+    if (isFromSearch || report?.verdict.outcome !== 'passed' || !report.gaps?.length) return;
+    const warning = outageEndedByHeal(probe, report.gaps, {
+      records: faults.timeline.records,
+      topology: topologyOf(run),
+      now: run.observer.observation(),
+      expectedMs: metExpectations.flatMap(({ subject, atMs }) => (subject === targetOf(probe.check) ? atMs : [])),
+    });
+    if (warning !== null) this.#context.qualify(warning.code, warning.text, 0);
   }
 
   /** Returns a check for each log probe. Shutdown began at `stopMs`. Silence proves nothing if the run ended early. */
@@ -180,4 +202,16 @@ export class Probes {
     this.#results.push(...reports.map(({ result }) => result));
     return reports.map(({ result, verdict }) => ({ kind: 'probe', subject: result.name, ...verdict }));
   }
+}
+
+/** Roles cannot show that a successor blocks on purpose, so the failure names the setting that says so. */
+function withSuccessor(report: ProbeReport, { successorIn }: FollowedFaults): ProbeReport {
+  const { verdict } = report;
+  if (verdict.outcome !== 'failed' || (verdict.code !== 'not-recovered' && verdict.code !== 'outage')) return report;
+  const successor = verdict.when && successorIn?.(verdict.when);
+  if (successor === undefined) return report;
+
+  const { name, cluster } = successor;
+  const detail = `${verdict.detail}; ${name} had taken over by then (if ${cluster} cannot serve without a majority, set clusters.${cluster}.needsMajority to true)`;
+  return { ...report, verdict: { ...verdict, detail } };
 }

@@ -10,7 +10,7 @@ import type { CheckReport } from '../../result/result.ts';
 import { settledAtMs } from '../../scenario/ending.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
-import { lastHealMs, uptimeMinMs } from '../crashes/crash-loop.ts';
+import { lastHealMs, stabilityPollMs, stabilityTimeoutMs, uptimeMinMs } from '../crashes/crash-loop.ts';
 import { type Crashes, type Stability, upSinceMs, type WatchedRun } from '../crashes/crashes.ts';
 import { inconclusive } from '../judge.ts';
 import type { Probes } from '../probes/probes.ts';
@@ -19,9 +19,6 @@ import type { StepRunner } from './steps.ts';
 import { checkOf, hasCluster } from './wait-step.ts';
 
 const recoveryTimeoutMs = 30_000;
-/** Enough for three crashes, each after the longest uptime that is required. */
-const stabilityTimeoutMs = 120_000;
-const stabilityPollMs = 200;
 /** Members are polled one after the other, so under load they need a moment to show the same index. */
 const lastLookMs = 2_000;
 

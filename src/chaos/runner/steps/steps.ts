@@ -8,7 +8,7 @@ import { groupIn } from '../../../faults/model/target-resolver.ts';
 import { targetsOf } from '../../../faults/planning/plan.ts';
 import { isInjection, verbOf } from '../../../faults/table.ts';
 import type { StateCaption } from '../../recording/format.ts';
-import type { CheckReport, StepResult } from '../../result/result.ts';
+import type { CheckReport, Span, StepResult } from '../../result/result.ts';
 import { pastSnapshot } from '../../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../../scenario/schedule.ts';
 import type { Actions } from '../actions/actions.ts';
@@ -17,13 +17,13 @@ import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
 import { Rechecks } from '../expect/rechecks.ts';
+import { CountedElections } from '../faults/counted-elections.ts';
 import { lateSuccess, type Success } from '../faults/under-fault.ts';
 import type { AroundSequence } from '../loads/load.ts';
 import type { ProgressListener } from '../request.ts';
 import { pause } from '../waits.ts';
 import { untilFired } from './aimed-kills.ts';
 import { runCommandStep } from './command-step.ts';
-import { CountedElections } from './counted-elections.ts';
 import { type Done, endedByCrash, withAnswers } from './done.ts';
 import { FaultSteps, type FaultStepTools } from './fault-step.ts';
 import { type FaultStep, Overlaps } from './overlaps.ts';
@@ -58,6 +58,8 @@ export class StepRunner {
   readonly #rechecks: Rechecks;
   readonly #overlaps = new Overlaps();
   readonly #elections = new CountedElections();
+  /** The line of the last command since the last wait for a new leader. */
+  #commandLine: number | null = null;
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
   readonly #lasting = new Set<Promise<void>>();
@@ -263,19 +265,14 @@ export class StepRunner {
       await (isInjection(task.command) ? this.#rechecks.beforeFault() : this.#rechecks.beforeHeal());
     const { text, name, line, expect } = step;
     this.#rechecks.replace(expect);
-    if (task.type === 'run' || task.type === 'etcdctl' || task.type === 'action') this.#elections.commandStarted(line);
+    if (task.type === 'run' || task.type === 'etcdctl' || task.type === 'action') this.#commandLine = line;
     const isOnAll = task.type === 'fault' && targetsOf(task.command).some((target) => groupIn(target) !== null);
     const fromMs = this.#clock.monotonicMs();
     const done = await (isOnAll
       ? this.#context.faults.asOne(text.replace('fault ', ''), () => this.#do(task))
       : this.#doOrExamine(task));
     if (done.warning !== undefined) this.#context.qualify(done.warning.code, done.warning.text, line);
-    const check = done.outcome === 'passed' ? timedCheckOf(task) : null;
-    if (check !== null) this.#warnIfLate({ ...check, fromMs, toMs: this.#clock.monotonicMs() }, line);
-    if (task.type === 'wait' && task.until === 'new-leader' && done.outcome === 'passed') {
-      const reused = this.#elections.count(this.#context.run.observer.observation());
-      if (reused !== undefined) this.#context.qualify('reused-election', reused, line);
-    }
+    if (done.outcome === 'passed') this.#qualifyPass(task, { fromMs, toMs: this.#clock.monotonicMs() }, line);
     const endMs = done.healsMs ?? this.#clock.monotonicMs() + expectWithinMs;
     const answers = done.outcome === 'passed' ? await this.#expect(step, endMs) : [];
     // The steps of a sequence are the story of its failure, so the one that was cut short is kept, without a verdict.
@@ -315,16 +312,35 @@ export class StepRunner {
   async #expect({ expect, line }: PlannedStep, endMs: number): Promise<readonly CheckReport[]> {
     const fromMs = this.#clock.monotonicMs();
     const answers = await checkAnswers(expect, this.#context, endMs);
-    // A refusal is confirmed by a timeout, and the end of a fault cannot have caused it.
-    for (const { outcome, subject, when } of answers)
-      if (outcome === 'passed' && subject !== 'refuses' && when !== undefined)
-        this.#warnIfLate({ name: 'the expect', fromMs, toMs: when.toMs }, line);
+    for (const { kind, outcome, subject = '', when } of answers) {
+      // A refusal is confirmed by a timeout, and the end of a fault cannot have caused it.
+      if (outcome !== 'passed' || subject === 'refuses' || when === undefined) continue;
+      this.#context.metExpectations.push({ subject, atMs: when.toMs });
+      this.#warnIfLate({ check: kind, fromMs, toMs: when.toMs }, line);
+    }
     return answers;
+  }
+
+  /** Warns if a step has passed only after its fault, or on the election of an earlier wait. */
+  #qualifyPass(task: Single, span: Span, line: number): void {
+    const timed = timedAs(task);
+    const members = timed?.members?.flatMap((name) => this.#steering?.members.names.get(name) ?? name);
+    if (timed !== null) this.#warnIfLate({ ...span, check: timed.check, members }, line);
+    if (task.type !== 'wait' || task.until !== 'new-leader') return;
+
+    // Without a command between two waits, nothing suggests that the author expects a second election.
+    const commandLine = this.#commandLine;
+    this.#commandLine = null;
+    if (!this.#elections.isReused(this.#context.run.observer.observation(), span) || commandLine === null) return;
+    const advice = 'use a fault step to require another election, or wait: leader if none is expected';
+    const text = `wait: new-leader has passed on the same election as before the command in line ${commandLine} (${advice})`;
+    this.#context.qualify('reused-election', text, line);
   }
 
   /** A sequence is spared, because it times its faults to reach a state. */
   #warnIfLate(success: Success, line: number): void {
-    const late = this.#try === null ? lateSuccess(success, this.#context.faults.timeline.records) : null;
+    const { faults, run } = this.#context;
+    const late = this.#try === null ? lateSuccess(success, faults.timeline.records, run.observer.observation()) : null;
     if (late !== null) this.#context.qualify(late.code, late.text, line);
   }
 
@@ -433,11 +449,17 @@ export class StepRunner {
   }
 }
 
-/** Returns null for a step that may end after a fault, such as a pause or a wait for the recovery. */
-function timedCheckOf(task: Single): Pick<Success, 'name' | 'mayBeLong'> | null {
-  if (task.type === 'run') return { name: 'the command', mayBeLong: true };
-  if (task.type === 'etcdctl') return { name: 'etcdctl' };
-  return task.type === 'wait' && task.until === 'new-leader' ? { name: 'the wait for a new leader' } : null;
+/** Returns the row of a step in `check-timing.ts`, and the members that the step names. Null for requests that are not awaited. */
+function timedAs(task: Single): Pick<Success, 'check' | 'members'> | null {
+  if (task.type === 'wait') return { check: `wait ${task.until}` };
+  if (task.type === 'state') {
+    const { state } = task;
+    const name = state.type === 'role' && state.role === 'leader' ? 'leader' : state.type;
+    return { check: `member ${name}`, members: state.members };
+  }
+  if (task.type === 'writes' || task.type === 'reads')
+    return task.withinMs === null ? null : { check: `step ${task.type}`, members: [task.to] };
+  return { check: task.type === 'fault' && task.untilFailover ? 'step until failover' : `step ${task.type}` };
 }
 
 /** Returns null for a step whose timeout says nothing about the progress of the cluster. */

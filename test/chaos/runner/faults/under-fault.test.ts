@@ -5,7 +5,12 @@ import { checkWriteGap } from '../../../../src/chaos/history/write-gap.ts';
 import { FaultImpact } from '../../../../src/chaos/runner/clusters/fault-impact.ts';
 import { LeaderChecks } from '../../../../src/chaos/runner/expect/leader-checks.ts';
 import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
-import { gapEndedByHeal, lateSuccess, uncheckedCluster } from '../../../../src/chaos/runner/faults/under-fault.ts';
+import {
+  gapEndedByHeal,
+  lateSuccess,
+  uncheckedCluster,
+  whileQuorumIsLeft,
+} from '../../../../src/chaos/runner/faults/under-fault.ts';
 import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
 import { scheduleOf } from '../../../../src/chaos/scenario/schedule.ts';
 import { formatFault } from '../../../../src/faults/planning/parse.ts';
@@ -86,8 +91,10 @@ function recordsOf(words: string) {
 }
 
 it('a long command has a code of its own, and is told to drop for or to accept the code', () => {
-  const command = { name: 'the command', mayBeLong: true, fromMs: 10, toMs: 3_000 };
-  expect(lateSuccess(command, recordsOf('kill a --for 2s'))).toMatchObject({
+  const command = { check: 'step run', fromMs: 10, toMs: 3_000 } as const;
+  expect(
+    lateSuccess(command, recordsOf('kill a --for 2s'), new FakeCluster().run.observer.observation()),
+  ).toMatchObject({
     code: 'outlasted-fault',
     text: expect.stringMatching(/drop `for`.*accept outlasted-fault/),
   });
@@ -100,8 +107,14 @@ it.each([
 ])('a write gap that %s, with writes at %j, gets %i warnings', (_, returns, count) => {
   const warnings: unknown[] = [];
   const onGap = (fromMs: number, toMs: number) => {
-    const gap = { check: 'writeGap', groups: ['kv'], fromMs, toMs } as const;
-    warnings.push(gapEndedByHeal(gap, recordsOf('kill a --for 2s'), { participants, calls: [], tasks: [] }));
+    const gap = { check: 'history', name: 'writeGap', fromMs, toMs } as const;
+    warnings.push(
+      gapEndedByHeal(
+        gap,
+        recordsOf('kill a --for 2s'),
+        whileQuorumIsLeft(['kv'], { participants, calls: [], tasks: [] }),
+      ),
+    );
   };
   const acknowledged = returns.map((returnMs) => ({ returnMs }));
   checkWriteGap({ fromMs: 0, toMs: 2_100, acknowledged, witnessOf: () => [] }, { writeGapMs: 5_000, onGap });

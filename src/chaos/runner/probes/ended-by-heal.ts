@@ -1,0 +1,56 @@
+/** Warns of a probe that has passed because a heal ended its outage, where a failover should have ended it. Pure. */
+import type { Qualifier } from '../../../base/qualifier.ts';
+import { endsOf } from '../../../faults/model/link-resolver.ts';
+import type { Observation } from '../../../supervisor/observe/model.ts';
+import { isInCluster } from '../../../supervisor/participant.ts';
+import type { Topology } from '../../topology.ts';
+import { isExcused } from '../faults/outages.ts';
+import { standbysUnder } from '../faults/standbys.ts';
+import type { FaultRecord } from '../faults/timeline.ts';
+import { type GapJudge, gapEndedByHeal } from '../faults/under-fault.ts';
+import { askedBy, type BoundProbe } from './bound-probe.ts';
+import type { ProbeGap } from './probe-gaps.ts';
+
+export interface ProbedRun {
+  readonly records: readonly FaultRecord[];
+  readonly topology: Topology;
+  readonly now: Observation;
+  /** When the `expect` of a step got a good response from the probe's own URL, port or command. */
+  readonly expectedMs: readonly number[];
+}
+
+/** A heal is announced when it is complete, so the response that it releases may arrive this much earlier. */
+const announcementMs = 100;
+
+/** Returns the warning for the first such gap, or null. */
+export function outageEndedByHeal(
+  probe: Pick<BoundProbe, 'name' | 'check' | 'limits' | 'needs' | 'process' | 'ports'>,
+  gaps: readonly ProbeGap[],
+  { records, topology, now, expectedMs }: ProbedRun,
+): Qualifier | null {
+  const { participants } = topology;
+  const asked = askedBy(probe, participants);
+  const members = participants.filter(isInCluster).map(({ name }) => name);
+  const isAvoidable: GapJudge = (healed, faults) => {
+    if (healed.harm !== 'stops' || !touchedBy(healed).some((name) => members.includes(name))) return false;
+    // Without the relay, no call is observed. So the probe's process counts as calling all that the faults have hit.
+    const assumed = asked.flatMap(({ name: caller }) =>
+      faults.flatMap(touchedBy).map((server) => ({ caller, server, connections: 0 })),
+    );
+    const withCalls = { ...topology, calls: [...topology.calls, ...assumed] };
+    return !isExcused(probe, asked, withCalls, faults, standbysUnder(faults, participants, now));
+  };
+
+  for (const gap of gaps) {
+    const metMs = expectedMs.find((ms) => gap.fromMs < ms && ms <= gap.toMs);
+    const end = metMs === undefined ? { slackMs: announcementMs } : { toMs: metMs };
+    const measured = { ...gap, ...end, check: 'probe', name: `probe ${probe.name}` } as const;
+    const warning = gapEndedByHeal(measured, records, isAvoidable);
+    if (warning !== null) return warning;
+  }
+  return null;
+}
+
+function touchedBy({ targets, links }: FaultRecord['fault']): readonly string[] {
+  return [...targets, ...endsOf(links)];
+}

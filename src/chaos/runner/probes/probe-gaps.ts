@@ -1,0 +1,40 @@
+/** Records the times in which a probe had no good response, so that they can be compared with the heals. Pure. */
+import type { Span } from '../../result/result.ts';
+import type { TimedAttempt } from '../context/timed-attempt.ts';
+
+/** Lasts from the start of the first failed or delayed attempt until a good response. */
+export interface ProbeGap extends Span {
+  /** Present if an attempt has failed: when the last good attempt before the gap began. */
+  readonly lastGoodMs?: number;
+}
+
+/** A good response is delayed if it takes twice as long as the fastest good response, and this much more. */
+const delayMinMs = 200;
+
+export class ProbeGaps {
+  readonly #gaps: ProbeGap[] = [];
+  #lastGoodMs = Number.NEGATIVE_INFINITY;
+  #downSinceMs: number | null = null;
+  #fastestMs = Number.POSITIVE_INFINITY;
+
+  /** The gaps that have ended. */
+  get all(): readonly ProbeGap[] {
+    return this.#gaps;
+  }
+
+  add({ askedMs, answeredMs, result }: TimedAttempt): void {
+    if (result.type !== 'passed') {
+      this.#downSinceMs ??= askedMs;
+      return;
+    }
+
+    const tookMs = answeredMs - askedMs;
+    if (this.#downSinceMs !== null)
+      this.#gaps.push({ fromMs: this.#downSinceMs, toMs: answeredMs, lastGoodMs: this.#lastGoodMs });
+    // A request to a paused server does not fail if the heal comes before its timeout.
+    else if (tookMs >= 2 * this.#fastestMs + delayMinMs) this.#gaps.push({ fromMs: askedMs, toMs: answeredMs });
+    this.#downSinceMs = null;
+    this.#lastGoodMs = askedMs;
+    this.#fastestMs = Math.min(this.#fastestMs, tookMs);
+  }
+}

@@ -1,0 +1,10 @@
+/** The comments by which a scenario shows that a search has written it. Pure. */
+
+/** The first comment of a trial's scenario. */
+export const trialHeading = 'A trial of clusterctl chaos explore.';
+/** Begins the last comment of a finding's scenario, in every release that has the search. */
+export const rerunHeading = 'Run it again: clusterctl chaos run ';
+
+export function hasSearchHeading(text: string): boolean {
+  return [trialHeading, rerunHeading].some((heading) => `\n${text}`.includes(`\n# ${heading}`));
+}
