@@ -5,8 +5,10 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { groupBy } from '../../src/base/group-by.ts';
 import { qualifierCodes, rowOf } from '../../src/base/qualifier.ts';
 import { shellWords } from '../../src/base/shell-word.ts';
+import { checkNames, type Timing, timingOf } from '../../src/chaos/runner/faults/check-timing.ts';
 import { scenarioJsonSchema } from '../../src/chaos/scenario/parse.ts';
 import { listAllCommands, listCommands } from '../../src/cli/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
@@ -26,6 +28,15 @@ const commandHelps = await Promise.all(
       [name, commandHelp(name, command, await listCommands((await command.subcommands?.()) ?? {}))] as const,
   ),
 );
+
+function ruleText(timing: Timing): string {
+  if (timing.rule === 'none') return `not timed: ${timing.reason}`;
+  if (timing.rule === 'until-heal') return `counts only what happens before the heal; a miss is ${timing.otherwise}`;
+  if (timing.rule === 'gap') return `\`gap-ended-by-heal\` if the time without ${timing.missing} lasted until a heal`;
+  const code = timing.mayBeLong ? 'outlasted-fault' : 'passed-after-fault';
+  const exception = timing.sparesNamedMember ? ', unless the fault hit a member that the check names' : '';
+  return `\`${code}\` if it succeeded only after a timed fault${exception}`;
+}
 
 const pages = {
   'flags.md': [
@@ -47,6 +58,17 @@ const pages = {
     '# Keys of scenarios',
     '[The guide](../../guides/chaos.md) shows how to write a scenario.',
     keyTables(scenarioJsonSchema(), 'steps'),
+  ],
+  'check-timing.md': [
+    '# How each check relates to its fault',
+    '[Verdicts](../verdicts.md#a-check-counts-only-under-its-fault) explains the warnings. A row that begins with `wait` is a state of `wait`, `member` is a wait for the state of one member, `during` is the block of a library, and a single word is the `kind` of a check.',
+    [
+      '| check | rule |',
+      '|---|---|',
+      ...[...groupBy(checkNames, (name) => ruleText(timingOf(name)))].map(
+        ([text, names]) => `| ${names.map((name) => `\`${name}\``).join(', ')} | ${text} |`,
+      ),
+    ].join('\n'),
   ],
   'variables.md': [
     '# Environment variables',

@@ -158,6 +158,11 @@ export class SearchEngine {
     });
   }
 
+  /** Returns what the phases themselves report about the limits of their trials. */
+  phaseQualifiers(): readonly Qualifier[] {
+    return this.#drivers.flatMap(({ phase, ledger }) => phase.limits?.(ledger.entries).qualifiers ?? []);
+  }
+
   #failuresOutsideTrials(): readonly string[] {
     const findings = this.#list.records.map(({ finding }) => finding);
     return this.#options.violations.unreported(findings).map((text) => `outside the trials, ${text}`);

@@ -125,7 +125,8 @@ it.each([
 it('gives the job page the verdict, the operations, and the time without a leader', () => {
   const period = { fromMs: 0, toMs: 1, leader: 'etcd1', term: 2 };
   const story = {
-    leaders: [period, period, period],
+    // A leader that returns in its old term is no change.
+    leaders: [period, period, { ...period, term: 98 }, { ...period, term: 98, leader: 'other' }],
     splitBrains: [],
     leaderless: [{ fromMs: 0, toMs: 1_250 }],
     faults: [],

@@ -52,7 +52,8 @@ describe('steps on single members', () => {
 
   it('requires a single Raft, and a load that can write to it', () => {
     const kv = membersOf('kv', ['x', 'y', 'z']);
-    expect(problemsOf('{ names: { a: leader } }', etcd.slice(1))).toContain('requires a Raft');
+    expect(problemsOf('{ wait: etcd2 is leader }', etcd.slice(1))).toContain('requires a Raft');
+    expect(problemsOf('{ names: { a: leader } }', [])).toContain('requires etcd or a declared cluster');
     expect(problemsOf('{ sequence: [{ wait: 1s }] }', [...kv, ...membersOf('db', ['p'])])).toContain(
       'a single declared',
     );

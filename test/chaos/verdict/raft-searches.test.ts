@@ -160,3 +160,18 @@ it('two sequences that crash members with different panics are two findings, and
   expect(await search('a second leader was elected in term 7')).toEqual(['sequence deposed', 'sequence second-vote']);
   expect(await search('nil pointer dereference at 0x20')).toEqual(['sequence deposed']);
 });
+
+it('names the trials that had run when the time ended in the middle of their stack', async () => {
+  const { outcome, trials, summaryLines } = await simulateRaftSearch(() => [], {
+    forMs: 30_000,
+    durationMsOf: () => 60_000,
+  });
+  expect(outcome).toBe('inconclusive');
+  expect(trials[0]).toMatchObject({
+    outcome: 'inconclusive',
+    detail: expect.stringContaining('before the final checks'),
+  });
+  expect(summaryLines).toContainEqual(
+    expect.stringMatching(/^Survived, and only the final checks are missing: "kill leader/),
+  );
+});

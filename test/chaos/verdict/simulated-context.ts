@@ -21,16 +21,16 @@ export class SimulatedContext extends StepContext {
 
   constructor(
     run: SimulatedRun,
-    options: Pick<StepContextOptions, 'clock' | 'interrupted' | 'scenario' | 'qualify'>,
+    options: Pick<StepContextOptions, 'clock' | 'interrupted' | 'scenario' | 'qualify' | 'failsFast'>,
     execute: Execute,
   ) {
     super({
+      failsFast: true,
       ...options,
       run: run as unknown as Run,
       stateDir: tmpdir(),
       cwd: tmpdir(),
       logs: tmpdir(),
-      failsFast: true,
     });
     this.#execute = execute;
   }

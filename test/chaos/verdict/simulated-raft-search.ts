@@ -8,7 +8,7 @@ import { Deadline } from '../../../src/chaos/search/deadline.ts';
 import type { DriverOptions } from '../../../src/chaos/search/driver.ts';
 import { SearchEngine } from '../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../src/chaos/search/findings.ts';
-import type { Lab, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
+import type { Lab, OnCutOff, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
 import type { Phase } from '../../../src/chaos/search/phase.ts';
 import type { Finding } from '../../../src/chaos/search/result.ts';
 import { findingScript } from '../../../src/chaos/search/saved-findings.ts';
@@ -68,7 +68,7 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
 
   const violations = new Violations();
 
-  async function perform(script: Script, purpose: Purpose): Promise<Ran | null> {
+  async function perform(script: Script, purpose: Purpose, onCutOff?: OnCutOff): Promise<Ran | null> {
     const { consistency = current } = script;
     const startMs = clock.monotonicMs();
     const timed = script.steps.map((step, at) => ({
@@ -91,10 +91,13 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
     const durationMs = stepsMs + (checks.length > 0 ? failedRunMs : 0);
     await pause(durationMs, deadline.signalFor(purpose), clock);
     const hasFailed = checks.length > 0 && clock.monotonicMs() >= startMs + stepsMs;
-    if (deadline.signalFor(purpose).aborted && !hasFailed) return null;
     const steps = timed.flatMap(({ step, toMs }) =>
       step['wait'] === 'recovered' ? { until: 'recovered', outcome: 'passed', endMs: toMs } : [],
     );
+    if (deadline.signalFor(purpose).aborted && !hasFailed) {
+      onCutOff?.({ steps: steps.filter(({ endMs }) => endMs <= clock.monotonicMs()) } as unknown as ScenarioResult);
+      return null;
+    }
     const outcome = checks.length > 0 ? 'failed' : 'passed';
     const measured = options.measuresTimeouts && { electionTimeoutMs: 300 + 10 * number };
     const result = { outcome, steps, checks, faults, topology, durationMs, ...measured } as unknown as ScenarioResult;
@@ -106,9 +109,9 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
   const never = new AbortController().signal;
   let running = 0;
   const lab: Lab = {
-    run(script, purpose) {
+    run(script, purpose, _drive, onCutOff) {
       running++;
-      return perform(script, purpose).finally(() => running--);
+      return perform(script, purpose, onCutOff).finally(() => running--);
     },
     room: () => pause(250, never, clock).then(() => (running < jobs ? 'any' : 'none')),
   };

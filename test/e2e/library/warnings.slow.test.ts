@@ -54,10 +54,10 @@ it('each test of a shared cluster is judged by itself', { timeout: 120_000 }, as
   await cluster.during(cluster.change('compact'), () => {});
   expect(await codesOf(cluster.reset())).toEqual(['fault-already-over']);
 
-  // A single member cannot fail over. On a slow machine, the kill is over before the wait begins.
+  // A fault on the only member is a fault on all members, so the wait is about the recovery.
   await cluster.kill('etcd1', { for: '2s' });
   await cluster.newLeader({ within: '1m' });
-  expect(await codesOf(cluster.reset())).toEqual([expect.stringMatching(/passed-after-fault|fault-already-over/)]);
+  expect(await codesOf(cluster.reset())).toEqual([]);
 
   await expect(cluster.newLeader({ within: 100 })).rejects.toThrow('as before');
   expect(() => cluster.acceptWarnings('crsh')).toThrow('did you mean crash?');
@@ -110,19 +110,11 @@ it('a session sends new items beside warnings, and fails its close', async () =>
 it('a scenario whose command outlasts its fault is inconclusive, and says what it has checked', async () => {
   const cwd = newFolder();
   const steps =
-    '[{ etcdctl: get missing }, { fault: pause etcd1, for: 5s }, { run: etcdctl --dial-timeout 1m --command-timeout 1m put a 1 }]';
-  writeFileSync(join(cwd, 's.yaml'), `cluster: { members: 1 }\nsteps: ${steps}\n`);
+    '[{ etcdctl: get missing }, { fault: pause leader, for: 5s }, { run: etcdctl --dial-timeout 1m --command-timeout 1m put a 1 }]';
+  writeFileSync(join(cwd, 's.yaml'), `cluster: { members: 2 }\nsteps: ${steps}\n`);
   const args = ['chaos', 'run', 's.yaml', '--fail-on-warnings', '--report', 'evidence'];
   const { stdout, exitCode } = await execa(bin, args, { cwd, reject: false });
   expect(exitCode, stdout).toBe(3);
   expect(stdout).toMatch(/get missing: found no key.*clusterctl's own load.*Cause: warning outlasted-fault/s);
   expect(readFileSync(join(cwd, 'evidence/summary.md'), 'utf8')).toContain('**Warning:** s.yaml:2: the command began');
-});
-
-it('a script whose wait for a new leader outlasts its fault is inconclusive', async () => {
-  const script = '"$BIN" fault kill leader --for 8s && "$BIN" wait --for new-leader';
-  const args = ['test', '--members', '2', '--fail-on-warnings', script];
-  const { stderr, exitCode } = await execa(bin, args, { cwd: newFolder(), env: { BIN: bin }, reject: false });
-  expect(exitCode, stderr).toBe(3);
-  expect(stderr).toContain('inconclusive because of passed-after-fault:');
 });

@@ -42,8 +42,8 @@ export function outageEndedByHeal(
   };
 
   for (const gap of gaps) {
-    const metMs = expectedMs.find((ms) => gap.fromMs < ms && ms <= gap.toMs);
-    const end = metMs === undefined ? { slackMs: announcementMs } : { toMs: metMs };
+    const metMs = expectedMs.find((ms) => gap.fromMs < ms && ms <= gap.toMs + announcementMs);
+    const end = metMs === undefined ? { slackMs: announcementMs } : { toMs: Math.min(metMs, gap.toMs) };
     const measured = { ...gap, ...end, check: 'probe', name: `probe ${probe.name}` } as const;
     const warning = gapEndedByHeal(measured, records, isAvoidable);
     if (warning !== null) return warning;

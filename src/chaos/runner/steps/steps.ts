@@ -17,6 +17,7 @@ import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
 import { Rechecks } from '../expect/rechecks.ts';
+import { timingOf } from '../faults/check-timing.ts';
 import { CountedElections } from '../faults/counted-elections.ts';
 import { lateSuccess, type Success } from '../faults/under-fault.ts';
 import type { AroundSequence } from '../loads/load.ts';
@@ -339,8 +340,9 @@ export class StepRunner {
 
   /** A sequence is spared, because it times its faults to reach a state. */
   #warnIfLate(success: Success, line: number): void {
+    if (this.#try !== null || timingOf(success.check).rule !== 'success') return;
     const { faults, run } = this.#context;
-    const late = this.#try === null ? lateSuccess(success, faults.timeline.records, run.observer.observation()) : null;
+    const late = lateSuccess(success, faults.timeline.records, run.observer.observation());
     if (late !== null) this.#context.qualify(late.code, late.text, line);
   }
 

@@ -191,12 +191,6 @@ describe('the essential trials of a cluster', () => {
     });
     expect(next(urgent.toReversed())).toEqual([last]);
   });
-
-  it('say if nobody took over', async () => {
-    const { phase, limits } = await planned(notRaft);
-    phase.observe(ranWith(null));
-    expect(limits()).toMatchObject({ gaps: [], caveats: ['kv did not fail over: nobody took over'] });
-  });
 });
 
 describe('the storm', () => {

@@ -15,6 +15,7 @@ import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
 import { scheduleOf } from '../../../../src/chaos/scenario/schedule.ts';
 import { formatFault } from '../../../../src/faults/planning/parse.ts';
 import type { FaultCommand } from '../../../../src/faults/table.ts';
+import { liveProcess } from '../../../support/participants.ts';
 import { facts, member } from '../../../ui/observations.ts';
 import { scenarioOf } from '../../phases/faults/shop.ts';
 import { SimulatedContext, type SimulatedRun } from '../../verdict/simulated-context.ts';
@@ -57,6 +58,7 @@ describe('a scenario', () => {
 
   it.each([
     [`${kill}, ${newLeader}`, 3_000, ['passed-after-fault']],
+    [`${kill}, { wait: leader }`, 3_000, ['passed-after-fault']],
     [`${kill}, ${expectation}`, 3_000, ['passed-after-fault']],
     [`${kill}, { do: [{ wait: 1s }], expect: { exec: check } }`, 3_000, ['passed-after-fault']],
     [`{ parallel: [${newLeader}, { at: 500ms, fault: kill a, for: 2s }] }`, 3_000, ['passed-after-fault']],
@@ -84,11 +86,34 @@ describe('a scenario', () => {
 const participants = membersOf('kv', ['a', 'b', 'c']);
 
 /** Returns the records of a fault that is injected at 0. */
-function recordsOf(words: string) {
+function recordsOf(words: string, all = participants) {
   const timeline = new FaultTimeline();
-  for (const fault of faultsOf(words, participants)) timeline.inject(fault, 0);
+  for (const fault of faultsOf(words, all)) timeline.inject(fault, 0);
   return timeline.records;
 }
+
+it.each([
+  ['wait leader', ['a'], 'kill a --for 2s', undefined, false],
+  ['wait leader', ['a'], 'delay 1s --link web=a --for 2s', undefined, false],
+  ['wait new-leader', ['a'], 'kill a --for 2s', undefined, false],
+  ['step etcdctl', ['a'], 'pause a --for 2s', undefined, false],
+  ['step etcdctl', ['a'], 'pause web --for 2s', undefined, true],
+  ['wait leader', ['a', 'b'], 'kill a --for 2s', ['a'], false],
+  ['wait leader', ['a', 'b'], 'kill a --for 2s', ['b'], true],
+  ['wait new-leader', ['a', 'b'], 'kill a --for 2s', ['a'], true],
+] as const)(
+  '%s in the cluster %j after %s, about the members %j, is late: %s',
+  (check, names, words, members, isLate) => {
+    const cluster = new FakeCluster(names);
+    const records = recordsOf(words, [...cluster.participants, liveProcess('web')]);
+    const warning = lateSuccess(
+      { check, members, fromMs: 10, toMs: 3_000 },
+      records,
+      cluster.run.observer.observation(),
+    );
+    expect(warning !== null).toBe(isLate);
+  },
+);
 
 it('a long command has a code of its own, and is told to drop for or to accept the code', () => {
   const command = { check: 'step run', fromMs: 10, toMs: 3_000 } as const;
@@ -128,5 +153,10 @@ it.each([
 ])('with two clusters, the load of the first and %j gets %j', (faults, text) => {
   const processes = ['a', 'b'].map((name, at) => facts(at, { name, member: member(at, { clusterId: name }) }));
   const now = { atMs: 0, startedMs: 0, processes, links: [], faults: [], events: [], messages: [] };
-  expect(uncheckedCluster(faults.flatMap(recordsOf), now)?.text.split(':')[0]).toBe(text);
+  expect(
+    uncheckedCluster(
+      faults.flatMap((words) => recordsOf(words)),
+      now,
+    )?.text.split(':')[0],
+  ).toBe(text);
 });

@@ -15,6 +15,7 @@ import type { FaultReply } from '../../../../src/supervisor/control/protocol.ts'
 import type { FaultFacts } from '../../../../src/supervisor/observe/model.ts';
 import { faultOf } from '../../../support/fault-words.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
+import { FakeCluster } from '../clusters/fake-cluster.ts';
 
 const never = new AbortController().signal;
 
@@ -201,6 +202,7 @@ describe('an etcdctl step', () => {
     const context = {
       clock: historyClock,
       interrupted: never,
+      run: new FakeCluster().run,
       faults: { timeline: { records: [] } },
       members: new Map(['http://a:1', 'http://b:2'].map((url) => [url, plainEndpoint(url)])),
       start: (_command: string, _name: string, env: EnvironmentVariables) => {

@@ -1,0 +1,216 @@
+/** A probe of an application whose database fails over, with the real steps and probes, in virtual time. */
+import { describe, expect, it } from 'vitest';
+import { pause } from '../../../../src/base/pause.ts';
+import { ok } from '../../../../src/base/result.ts';
+import { Failovers } from '../../../../src/chaos/runner/clusters/failovers.ts';
+import { judge } from '../../../../src/chaos/runner/judge.ts';
+import { Probes } from '../../../../src/chaos/runner/probes/probes.ts';
+import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
+import { scheduleOf } from '../../../../src/chaos/scenario/schedule.ts';
+import { formatFault } from '../../../../src/faults/planning/parse.ts';
+import type { FaultCommand } from '../../../../src/faults/table.ts';
+import type { ClusterTraits } from '../../../../src/supervisor/config/clusters.ts';
+import { scenarioOf } from '../../phases/faults/shop.ts';
+import { SimulatedContext, type SimulatedRun } from '../../verdict/simulated-context.ts';
+import { FakeCluster } from '../clusters/fake-cluster.ts';
+
+interface Stack {
+  /** The default is a and b. The member a leads at first. */
+  readonly members?: readonly string[];
+  readonly traits?: Partial<ClusterTraits>;
+  /** How long after the loss of a the member b leads. Null: never. The default is 2 s. */
+  readonly promotesMs?: number | null;
+  /** How long after that the application uses b. Null: never. */
+  readonly followsMs: number | null;
+  /** Without a working server, a request waits for a server instead of failing. */
+  readonly hangs?: boolean;
+  /** The application works only with this many members, as with synchronous replication. The default is 1. */
+  readonly needed?: number;
+}
+
+/** How long a healed member takes to serve again. */
+const restartMs = 300;
+
+async function run(text: string, stack: Stack) {
+  const { members = ['a', 'b'], traits, promotesMs = 2_000, followsMs, hangs = false, needed = 1 } = stack;
+  const scenario = scenarioOf(
+    `${text}\nload: false\nprobes: { page: { exec: page, every: 100ms, timeout: 1m, outage: < 8s } }`,
+  );
+  const cluster = new FakeCluster(members, { mayBeRaft: false, ...traits });
+  const { clock, run: observed } = cluster;
+  const never = new AbortController().signal;
+  const down = new Set<string>();
+  /** From then on, the application uses b. */
+  let usedFromMs = Number.POSITIVE_INFINITY;
+
+  function promote(): void {
+    if (!down.has('a')) return;
+    cluster.elect('b');
+    if (followsMs !== null) usedFromMs = clock.now() + followsMs;
+  }
+  function heal(): void {
+    cluster.heal();
+    clock.after(restartMs, () => {
+      for (const name of down) cluster.set(name, { role: 'follower' });
+      if (observed.observer.observation().clusters?.[0]?.leader === null) cluster.elect('a');
+      down.clear();
+    });
+  }
+  async function execute(command: FaultCommand) {
+    if (command.type === 'heal') heal();
+    else {
+      await pause(10, never, clock);
+      cluster.inject(formatFault(command));
+      const targets = observed.faults.faults().at(-1)?.targets ?? [];
+      for (const name of targets) down.add(name);
+      if (targets.includes('a') && promotesMs !== null) clock.after(promotesMs, promote);
+      if (command.forMs !== undefined) clock.after(command.forMs, heal);
+    }
+    return ok({ text: '', faults: observed.faults.faults().slice(-1) });
+  }
+  async function page(): Promise<number> {
+    const works = () => !down.has(clock.now() < usedFromMs ? 'a' : 'b') && members.length - down.size >= needed;
+    do await pause(5, never, clock);
+    while (hangs && !works());
+    return Number(!works());
+  }
+
+  const simulated = {
+    ...observed,
+    everybody: [],
+    faults: { ...observed.faults, execute },
+    changed: (ms: number) => pause(ms, never, clock),
+  };
+  const codes: string[] = [];
+  const options = { clock, interrupted: never, scenario, qualify: (code: string) => void codes.push(code) };
+  const context = new SimulatedContext(simulated as unknown as SimulatedRun, { ...options, failsFast: false }, page);
+  const failovers = new Failovers(scenario, context, { writeAt: () => null });
+  const steps = new StepRunner(context, { begin() {}, end() {}, check() {} }, { failovers });
+  const probes = new Probes(scenario.probes, context, clock.monotonicMs());
+  cluster.elect('a');
+
+  async function perform() {
+    await probes.start();
+    await steps.carryOut(scheduleOf(scenario, 1, []));
+    await steps.heal(never);
+    await probes.settle(2_000);
+    return (await probes.judgeAnswers()).map(judge);
+  }
+  const [probe] = await clock.run(perform());
+  const [fault] = context.faults.periods;
+  const faultMs = (fault?.toMs ?? 0) - (fault?.fromMs ?? 0);
+  return { ...probe, codes, faultMs, steps: steps.results.map(({ outcome }) => outcome), ...probes.results[0] };
+}
+
+const readme = '{ fault: kill a }, { wait: new-leader }';
+const stuck = { followsMs: null };
+const following = { followsMs: 1_000 };
+
+describe('a probe whose outage has ended only with a heal', () => {
+  it.each<[string, string, Stack]>([
+    ['after the last step', readme, stuck],
+    ['in a step', `${readme}, { fault: heal --all }, { wait: 3s }`, stuck],
+    ['of a timed fault', '{ fault: kill a, for: 3s }', stuck],
+    ['that came before the first failed request', '{ fault: kill a }, { fault: heal --all }', stuck],
+    ['that released a waiting request', readme, { ...stuck, hangs: true }],
+    ['that came before the application had followed', readme, following],
+    ['although a quorum was left', readme, { ...stuck, members: ['a', 'b', 'c'], traits: { mayBeRaft: true } }],
+  ])('%s gets a warning', async (_, steps, stack) => {
+    expect(await run(`steps: [${steps}]`, stack)).toMatchObject({ outcome: 'passed', codes: ['gap-ended-by-heal'] });
+  });
+
+  it.each<[string, string, Stack]>([
+    ['the probe was back under the fault', `${readme}, { wait: recovered }`, following],
+    [
+      'an expect got its response under the fault',
+      `${readme}, { wait: 1ms, expect: { exec: page, interval: 10ms } }, { wait: 1ms }`,
+      following,
+    ],
+    ['a synchronous primary has lost its standby', '{ fault: kill b, for: 3s }', { ...stuck, needed: 2 }],
+    ['all members were down', '{ fault: kill a }, { fault: kill b }, { wait: 3s }', { ...stuck, promotesMs: null }],
+    ['the cluster needs its majority', readme, { ...stuck, traits: { needsMajority: true } }],
+  ])('gets no warning if %s', async (_, steps, stack) => {
+    expect(await run(`steps: [${steps}]`, stack)).toMatchObject({ outcome: 'passed', codes: [] });
+  });
+
+  it.each([
+    ['a trial', '# A trial of clusterctl chaos explore.', []],
+    ['a finding of 0.10.0', '# page is down.\n# Run it again: clusterctl chaos run found/page-1.yaml', []],
+    ['a fair scenario of the user', '# Run it in CI.', ['gap-ended-by-heal']],
+  ])('in %s gets %j', async (_, heading, ...codes) => {
+    const { codes: seen } = await run(`${heading}\nfair: true\nsteps: [{ fault: kill a, for: 3s }]`, stuck);
+    expect([seen]).toEqual(codes);
+  });
+
+  it('fails with the step that the warning advises', async () => {
+    const advised = await run(`steps: [${readme}, { wait: recovered }]`, stuck);
+    expect(advised).toMatchObject({ outcome: 'failed', steps: ['passed', 'passed', 'failed'] });
+  });
+});
+
+describe('in a fair scenario, a cluster that is no Raft and has lost its majority', () => {
+  const held = (kills: string) => `fair: true\nsteps: [${kills}, { wait: 20s }]`;
+  const three = ['a', 'b', 'c'];
+
+  it.each<[string, Stack]>([
+    ['{ fault: kill a }', stuck],
+    ['{ fault: kill c }, { fault: kill a }', { ...stuck, members: three }],
+  ])('excuses a probe only until a successor leads, after %s', async (kills, stack) => {
+    const { outcome, code, detail, when } = await run(held(kills), stack);
+    expect([outcome, code]).toEqual(['failed', 'not-recovered']);
+    expect(detail).toMatch(/b had taken over by then .*clusters\.kv\.needsMajority/);
+    expect(when?.fromMs).toBeGreaterThan(2_000);
+    expect(when?.fromMs).toBeLessThan(3_000);
+  });
+
+  it('counts the outage from the successor, and says how many responses were excused', async () => {
+    const { outcome, detail, responses } = await run(held('{ fault: kill a }'), {
+      promotesMs: 7_000,
+      followsMs: 7_000,
+    });
+    expect(outcome).toBe('passed');
+    expect(responses?.excused).toBeGreaterThan(130);
+    expect(detail).toContain(
+      `${responses?.good} of ${responses?.all} answers were good, and faults excuse ${responses?.excused}`,
+    );
+  });
+
+  it.each<[string, string, Stack]>([
+    [
+      'nobody takes over, as in ZooKeeper',
+      '{ fault: kill a }, { fault: kill c }',
+      { ...stuck, members: three, promotesMs: null },
+    ],
+    ['a synchronous primary blocks without its standby', '{ fault: kill b }', { ...stuck, needed: 2 }],
+    [
+      'an earlier successor blocks without its standby',
+      '{ fault: kill a }, { wait: 5s }, { fault: kill c }',
+      { ...following, members: three, needed: 2 },
+    ],
+    [
+      'needsMajority says that the successor blocks',
+      '{ fault: kill a }',
+      { ...following, needed: 2, traits: { needsMajority: true } },
+    ],
+  ])('keeps the excuse if %s', async (_, kills, stack) => {
+    expect(await run(held(kills), stack)).toMatchObject({ outcome: 'passed', codes: [] });
+  });
+
+  it.each([
+    [4_000, 'passed', 6_000, 7_500],
+    [null, 'failed', 10_000, 10_500],
+  ])(
+    'holds a fault with until: failover for an application that follows after %s ms',
+    async (followsMs, outcome, minMs, maxMs) => {
+      const result = await run('fair: true\nsteps: [{ fault: kill a, for: 30s, until: failover }]', { followsMs });
+      expect(result.outcome).toBe(outcome);
+      expect(result.faultMs).toBeGreaterThan(minMs);
+      expect(result.faultMs).toBeLessThan(maxMs);
+    },
+  );
+});
+
+it('a step with until: failover gets a warning if nobody takes over', async () => {
+  const { codes } = await run('steps: [{ fault: kill a, for: 3s, until: failover }]', { ...stuck, promotesMs: null });
+  expect(codes).toContain('no-successor');
+});
