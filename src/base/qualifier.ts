@@ -37,6 +37,11 @@ const table = {
     meaning: 'an essential trial has no verdict',
     remedy: 'raise `--for`, or make a probe or an action meet the fault',
   },
+  'undecided-trial': {
+    level: 'blocker',
+    meaning: 'a trial is inconclusive, or no trial has a verdict',
+    remedy: 'read the evidence of the trial; on a busy machine, lower `--jobs`',
+  },
   'not-covered': {
     level: 'blocker',
     meaning: 'the search could not test something that a pass requires',

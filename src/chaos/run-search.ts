@@ -5,7 +5,7 @@ import { noticeText } from '../base/notice.ts';
 import { qualifier, qualifiersOf, underPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { isRaft, isVolatile } from '../supervisor/participant.ts';
+import { isVolatile } from '../supervisor/participant.ts';
 import { historyClock } from './clock.ts';
 import { awaitedEtcdOf } from './etcd-uses.ts';
 import { causesOf } from './evidence/causes.ts';
@@ -30,7 +30,7 @@ import { projectOf } from './search/subject.ts';
 import { sightingText } from './search/symptom.ts';
 import { noTotals } from './search/totals.ts';
 import { removeScenario, writeFinding } from './search/write.ts';
-import { testedClusters } from './tested-clusters.ts';
+import { testsOnlyRaft } from './tested-clusters.ts';
 import { groupsOf } from './topology.ts';
 
 /** Among equals, the first has the first job. */
@@ -89,7 +89,8 @@ async function runEngine(search: Search): Promise<Exploration> {
     for (const kind of some) phases.push(...(await kind.phasesOf(search, spared)));
     return phases;
   };
-  const later = request.forMs > 0 && testsOnlyRaft(search) ? kinds.filter(({ survey }) => survey !== undefined) : [];
+  const isOfRaft = testsOnlyRaft(request.subject.scenario, search.topology);
+  const later = request.forMs > 0 && isOfRaft ? kinds.filter(({ survey }) => survey !== undefined) : [];
   const first = kinds.filter((kind) => !later.includes(kind));
   for (const { survey } of first) if (survey !== undefined) request.listener.watch(() => survey);
   const phases = await phasesOf(first);
@@ -98,7 +99,7 @@ async function runEngine(search: Search): Promise<Exploration> {
   const engine = new SearchEngine({
     ...search,
     phases,
-    testsOnlyRaft: testsOnlyRaft(search),
+    testsOnlyRaft: isOfRaft,
     findingsMax: request.findingsMax,
     survey: later.length === 0 ? undefined : () => phasesOf(later),
     saved,
@@ -139,13 +140,6 @@ async function runEngine(search: Search): Promise<Exploration> {
     scenarios: [...start.scenarios, ...verdict.scenarios],
     ...(sweeps.length > 0 && { actions: sweeps.flatMap(({ sequence }) => sequence ?? []) }),
   };
-}
-
-/** Whether the search is about a Raft, and no application calls any of its clusters. */
-function testsOnlyRaft({ request, topology }: Search): boolean {
-  const clusters = testedClusters(topology);
-  const hasApplication = request.subject.scenario.actions.length > 0 || clusters.some(({ isCalled }) => isCalled);
-  return !hasApplication && clusters.some(({ members }) => isRaft(members));
 }
 
 function listenerOf(

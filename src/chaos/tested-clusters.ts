@@ -11,7 +11,7 @@ import {
   whyNoLinkFaults,
 } from '../supervisor/participant.ts';
 import { groupUses } from './etcd-uses.ts';
-import type { Expectations } from './scenario/scenario.ts';
+import type { Expectations, Scenario } from './scenario/scenario.ts';
 import { peersIn, type Topology } from './topology.ts';
 
 export interface TestedCluster {
@@ -107,4 +107,11 @@ export function termGaps(topology: Topology): readonly string[] {
 export function raftLimitMs(expect: Expectations, topology: Topology): number | undefined {
   const rafts = testedClusters(topology).filter(({ name }) => mainRafts(topology.participants).includes(name));
   return rafts.length === 0 ? undefined : Math.max(...rafts.map(({ name }) => failoverMsOf(expect, name)));
+}
+
+/** Whether a search is about a Raft, and no application calls any of its clusters. */
+export function testsOnlyRaft({ actions }: Pick<Scenario, 'actions'>, topology: Topology): boolean {
+  const clusters = testedClusters(topology);
+  const hasApplication = actions.length > 0 || clusters.some(({ isCalled }) => isCalled);
+  return !hasApplication && clusters.some(({ members }) => isRaft(members));
 }

@@ -1,6 +1,7 @@
 /** Runs the trials of a batch phase on several stacks at once. Pure: the `Lab` runs the stacks. */
 import type { ScenarioResult } from '../result/result.ts';
 import type { ReportedTopology } from '../topology.ts';
+import { batchVerdicts, type TrialVerdict } from './batch-verdicts.ts';
 import type { RunnableJob } from './dispatcher.ts';
 import { causeText, type Driver, type DriverOptions } from './driver.ts';
 import { Findings } from './findings.ts';
@@ -80,16 +81,9 @@ export class BatchDriver implements Driver {
 
   nextJob(): RunnableJob | null {
     if (!this.#mayStartTrials) return null;
-    const { phase, ledger } = this;
-    const { waiting } = ledger;
-    // Beside an application, only the sequences precede the trials of its actions.
-    const isEarly = (entry: Entry) =>
-      phase.comesEarly?.(entry) && (this.#options.testsOnlyRaft || phase.isImportant?.(entry));
-    return (
-      this.#jobOf('essential', ledger.urgent) ??
-      this.#jobOf('early', waiting.filter(isEarly)) ??
-      this.#jobOf('planned', waiting)
-    );
+    const { urgent, waiting } = this.ledger;
+    const early = waiting.filter(({ priority }) => priority === 'early');
+    return this.#jobOf('essential', urgent) ?? this.#jobOf('early', early) ?? this.#jobOf('planned', waiting);
   }
 
   improvise(): boolean {
@@ -107,8 +101,8 @@ export class BatchDriver implements Driver {
     return entries.reduce((sum, { trial }) => sum + this.#stackMs(trial), 0);
   }
 
-  get important(): readonly Entry[] {
-    return this.ledger.waiting.filter((entry) => this.phase.isImportant?.(entry));
+  get unrunSequences(): readonly Entry[] {
+    return this.phase.unrunSequences?.(this.ledger.waiting) ?? [];
   }
 
   /** Estimates the time of a stack for these moves, with its start and its end. */
@@ -181,30 +175,36 @@ export class BatchDriver implements Driver {
       this.followUpStart(ran, symptom);
       return;
     }
-    const completed = phase.completedIn(ran, batch);
-    // A history is checked in the end, when later trials have run too.
-    const done = phase.completedIn(ran, batch, decidedMs(symptom));
-    const begun = batch.slice(0, done + 1);
-    const last = begun.at(-1);
-    ledger.putBack(batch.slice(begun.length));
-    // A check that is undecided, or that fails only in the end, may be about any trial.
-    const isClear =
-      symptom === undefined
-        ? result.checks.every(({ outcome }) => outcome === 'passed')
-        : done < batch.length && (done === completed || ran.symptoms.length === 1);
-    const seen = { evidence, checks: passedCounts(result), detail: causeText(ran) };
     const miss = result.steps.find(
       ({ action, outcome }) => (action === 'fault' || action === 'sequence') && outcome === 'inconclusive',
     );
-    for (const [at, entry] of begun.entries()) {
-      if (entry === last && symptom !== undefined) ledger.settle(entry, { ...seen, outcome: 'failed' });
-      else if (at < done && isClear) ledger.settle(entry, { ...seen, outcome: 'passed', detail: '' });
-      // A rare probe can miss a short fault, which a later trial holds for longer.
-      else if (lacksEvidence(ran) && phase.isShort(entry)) ledger.settle(entry, { ...seen, outcome: 'not-tried' });
-      else if (entry !== last || miss === undefined) ledger.retry(entry, { ...seen, outcome: 'inconclusive' });
-      else if (at === 0) ledger.settle(entry, { ...seen, outcome: 'not-tried', detail: miss.detail, hasMissed: true });
-      else ledger.retry(entry, { ...seen, outcome: 'not-tried', detail: miss.detail, hasMissed: true });
-    }
+    const verdicts = batchVerdicts({
+      areShort: batch.map((entry) => phase.isShort(entry)),
+      recovered: phase.completedIn(ran, batch),
+      // A history is checked in the end, when later trials have run too.
+      failedAfter: symptom === undefined ? null : phase.completedIn(ran, batch, decidedMs(symptom)),
+      failedChecks: ran.symptoms.length,
+      hasUndecidedCheck: result.checks.some(({ outcome }) => outcome === 'inconclusive'),
+      lacksEvidence: lacksEvidence(ran),
+      hasMissed: miss !== undefined,
+    });
+    const begun = batch.filter((_, at) => verdicts[at] !== 'unrun');
+    ledger.putBack(batch.slice(begun.length));
+
+    const seen = { evidence, checks: passedCounts(result), detail: causeText(ran) };
+    const missed = { ...seen, outcome: 'not-tried', detail: miss?.detail ?? '', hasMissed: true } as const;
+    const settlers: Readonly<Record<TrialVerdict, (entry: Entry) => void>> = {
+      unrun() {},
+      passed: (entry) => ledger.settle(entry, { ...seen, outcome: 'passed', detail: '' }),
+      failed: (entry) => ledger.settle(entry, { ...seen, outcome: 'failed' }),
+      retry: (entry) => ledger.retry(entry, { ...seen, outcome: 'inconclusive' }),
+      'too-short': (entry) => ledger.settle(entry, { ...seen, outcome: 'not-tried' }),
+      missed: (entry) => ledger.settle(entry, missed),
+      'retry-miss': (entry) => ledger.retry(entry, missed),
+    };
+    for (const [at, entry] of begun.entries()) settlers[verdicts[at] ?? 'unrun'](entry);
+
+    const last = begun.at(-1);
     if (last === undefined || symptom === undefined) return;
     const history = begun.flatMap(({ trial }) => trial);
     const suspects = phase.suspectsIn?.(ran, batch) ?? { trial: last.trial, history };

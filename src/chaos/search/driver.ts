@@ -14,8 +14,6 @@ import type { Violations } from './violations.ts';
 export interface DriverOptions {
   readonly lab: Lab;
   readonly dispatcher: Dispatcher;
-  /** The search is about a Raft, and no application calls any of its clusters. */
-  readonly testsOnlyRaft?: boolean;
   /** Where the lab records its runs. */
   readonly violations: Violations;
   readonly deadline: Deadline;
@@ -47,8 +45,8 @@ export interface Driver {
   unfinished(): readonly string[];
   /** Estimates the time for these trials. The default is all essential work that is left. */
   neededMs(entries?: readonly Entry[]): number;
-  /** The waiting trials that are not essential, but that a search should not leave out: the election sequences. */
-  readonly important?: readonly Entry[];
+  /** The election sequences that have not run yet. They are not essential, but a search should not leave them out. */
+  readonly unrunSequences?: readonly Entry[];
   status(): string;
 }
 

@@ -12,13 +12,14 @@ import type { Lab, Ran } from './lab.ts';
 import { LiveDriver } from './live-driver.ts';
 import type { Phase } from './phase.ts';
 import { withLaterRun } from './reach.ts';
+import { type ResultFields, resultFieldsOf } from './result-fields.ts';
 import { checkSideBySide, type JobLimit, type SideBySide } from './side-by-side.ts';
 import { crowdedText } from './time-advice.ts';
 import { addRun, noTotals } from './totals.ts';
-import { type Verdict, verdictOf } from './verdict.ts';
 
-export interface EngineOptions
-  extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'saved' | 'testsOnlyRaft'> {
+export interface EngineOptions extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'saved'> {
+  /** The search is about a Raft, and no application calls any of its clusters. */
+  readonly testsOnlyRaft?: boolean;
   /** The lab's limit. Unless it is absent or 1, the engine checks that two stacks work side by side. */
   readonly jobLimit?: JobLimit;
   /** No trial starts once there are so many findings. */
@@ -127,7 +128,7 @@ export class SearchEngine {
   }
 
   /** `qualifiers` are those that the engine cannot know: of the user's file, the stack and its topology. */
-  verdict(qualifiers: readonly Qualifier[] = [], policy = lenientPolicy): Verdict {
+  verdict(qualifiers: readonly Qualifier[] = [], policy = lenientPolicy): ResultFields {
     const { deadline, selection, violations } = this.#options;
     const findings = this.#list.records.map(({ finding }) => finding);
     const sideBySide = this.#sideBySide;
@@ -136,7 +137,7 @@ export class SearchEngine {
       ...(deadline.isInterrupted ? ['interrupted'] : []),
       ...(this.#list.hasEnough ? ['ended by --max-findings'] : []),
     ];
-    return verdictOf({
+    return resultFieldsOf({
       drivers: this.#drivers,
       found: this.#list.records,
       totals: this.#totals,

@@ -1,13 +1,28 @@
-/** Confirms the failures of one phase, and keeps one finding for each cause. Pure. */
+/**
+ * Takes each failure of a phase from its first sighting to a finding, and keeps one finding for each cause. Pure.
+ *
+ *   sighting     a run has failed a check. The trial that was running is the suspect.
+ *      │ a reliable finding has the same cause → that finding stands for the sighting, and nothing is repeated
+ *   draft        its scenario is saved at once, with all moves of the stack
+ *      │ `confirm.ts` repeats and shrinks the moves on fresh stacks. Later sightings of the cause wait.
+ *   failure      the fewest moves that fail alike, with their failure rate
+ *      │ the same work fails without faults, or the shrunk failure has a known cause → the draft is withdrawn
+ *   finding      the draft gets those moves, and `blame.ts` decides which trial has failed
+ *
+ * Example: "kill db" and "cut db" each make the probe `page` stay down. The first sighting becomes found/page-1.yaml, and
+ * fails 3 of 3 runs. The second has the same cause, so both trials have failed, and both name that file.
+ *
+ * A finding that is not a note keeps the search from passing. `finding.ts` decides whether it fails the search.
+ */
 
 import { err, ok, type Result } from '../../base/result.ts';
-import { answersLine } from '../scenario/answers.ts';
+import { culpritOf } from './blame.ts';
+import { type Cause, Causes } from './causes.ts';
 import { confirm, isAsReliable, type Repeater, unconfirmed } from './confirm.ts';
 import type { FindingList, FindingRecord } from './finding-list.ts';
 import type { Ran, Script } from './lab.ts';
 import type { TrialLedger } from './ledger.ts';
-import type { Entry, Failure, Phase, Sighting } from './phase.ts';
-import type { Finding } from './result.ts';
+import type { Entry, Failure, Sighting } from './phase.ts';
 import type { Priority } from './scheduler.ts';
 import type { Violations } from './violations.ts';
 
@@ -21,11 +36,11 @@ export interface FindingsOptions extends Pick<Repeater, 'phase' | 'hasTime'> {
   replay?(script: Script, priority: Priority): Promise<Ran | null>;
 }
 
-/** A finding, and the moves of one sighting that are known or assumed to cause it. */
-interface Blame {
+/** What has become of a sighting. */
+interface Resolution {
   /** Undefined if the search has had enough findings before. */
   readonly record: FindingRecord | undefined;
-  /** Null if the repetitions have not singled out any. */
+  /** The moves that are known or assumed to cause it. Null if the repetitions have not singled out any. */
   readonly moves: readonly unknown[] | null;
 }
 
@@ -34,52 +49,46 @@ const rejectedText = 'the same work fails without faults';
 export class Findings {
   /** Why the phase cannot go on, or null. */
   problem: string | null = null;
+  /** How many causes are being repeated. */
+  confirming = 0;
   readonly #options: FindingsOptions;
   readonly #ledger: TrialLedger;
   readonly #list: FindingList;
-  /** The findings whose repetitions have not ended, by the cause of their first sighting. */
-  readonly #drafts = new Map<string, FindingRecord>();
-  /** The other findings. */
-  readonly #byCause = new Map<string, FindingRecord>();
-  readonly #confirming = new Map<string, Promise<unknown>>();
-  /** For each cause that is being confirmed, the first other sighting of it, if possible one that is not marginal. */
-  readonly #rivals = new Map<string, Sighting>();
+  readonly #causes: Causes;
 
   constructor(options: FindingsOptions) {
     this.#options = options;
     this.#ledger = options.ledger;
     this.#list = options.list;
+    this.#causes = new Causes(options.phase);
   }
 
-  get confirming(): number {
-    return this.#confirming.size;
-  }
-
-  /** Settles the trial that has caused the failure. `begun` are the trials of its stack, including the `suspect`. */
+  /** Resolves when the blame is settled. `begun` are the trials of the stack, including the `suspect`. */
   async followUp(sighting: Sighting, suspect?: Entry, begun: readonly Entry[] = []): Promise<void> {
     const { symptom, ran } = sighting;
     this.#options.violations.markReported(ran);
-    const verdict = { detail: `${symptom.check}: ${symptom.detail}`, evidence: ran.evidence, symptom };
-    if (suspect !== undefined) this.#ledger.settle(suspect, { ...verdict, outcome: 'failed' });
-    const blame = await this.#blame(sighting);
-    if (!blame.ok) this.problem = blame.error;
+    const failed = {
+      outcome: 'failed',
+      detail: `${symptom.check}: ${symptom.detail}`,
+      evidence: ran.evidence,
+    } as const;
+    if (suspect !== undefined) this.#ledger.settle(suspect, { ...failed, symptom });
+
+    const resolution = await this.#resolve(sighting);
+    if (!resolution.ok) this.problem = resolution.error;
     if (suspect === undefined) return;
-    if (!blame.ok) return this.#ledger.settle(suspect, { outcome: 'not-tried', detail: blame.error });
-    const { record, moves } = blame.value;
+    if (!resolution.ok) return this.#ledger.settle(suspect, { outcome: 'not-tried', detail: resolution.error });
+    const { record, moves } = resolution.value;
     if (record === undefined) return;
+
     const { finding } = record;
     const nameOf = (move: unknown) => JSON.stringify(this.#options.phase.termsOf(move));
-    const names = moves?.slice(-1).map(nameOf) ?? [];
-    const culprit =
-      begun.find(({ trial }) => trial.includes(moves?.at(-1))) ??
-      // Shrinking may have copied the move.
-      [suspect, ...begun].find(({ trial }) => trial.some((move) => names.includes(nameOf(move)))) ??
-      suspect;
-    if ((moves === null || moves.length > culprit.trial.length) && begun.length > 1) {
+    const culprit = culpritOf({ suspect, begun, moves, nameOf });
+    if (culprit === null) {
       const detail = `one or more of the ${begun.length} trials of its stack have caused ${finding.file}`;
       return this.#ledger.settle(suspect, { outcome: 'inconclusive', detail, finding });
     }
-    this.#ledger.settle(culprit, { ...verdict, outcome: 'failed', finding });
+    this.#ledger.settle(culprit, { ...failed, symptom, finding });
     if (culprit !== suspect)
       this.#ledger.retry(suspect, { outcome: 'not-tried', detail: 'an earlier trial had damaged its stack' });
   }
@@ -87,49 +96,57 @@ export class Findings {
   /** Reports a failure that the search has had no time to repeat, unless a finding has the same cause. */
   reportUnconfirmed(sighting: Sighting, suspect: Entry): void {
     const { symptom, ran, trial } = sighting;
-    const record = this.#reportedLike(sighting) ?? this.#report(unconfirmed(sighting, trial), this.#causeOf(sighting));
+    const record =
+      this.#causes.reportedLike(sighting) ?? this.#report(unconfirmed(sighting, trial), this.#causes.of(sighting));
     if (record === undefined) return;
     const { finding } = record;
     const detail = `not confirmed: it looks like ${finding.file}`;
     this.#ledger.settle(suspect, { outcome: 'inconclusive', detail, evidence: ran.evidence, symptom, finding });
   }
 
-  async #blame(sighting: Sighting): Promise<Result<Blame, string>> {
-    const cause = this.#causeOf(sighting);
-    const rival = this.#rivals.get(cause);
-    if (this.#confirming.has(cause) && (rival === undefined || this.#isSturdier(sighting, rival)))
-      this.#rivals.set(cause, sighting);
-    while (this.#confirming.has(cause)) await this.#confirming.get(cause);
-    const known = this.#reportedLike(sighting);
+  /** The error says why the failure is no finding, and why the phase cannot go on. */
+  async #resolve(sighting: Sighting): Promise<Result<Resolution, string>> {
+    const cause = this.#causes.of(sighting);
+    if (cause.confirmation && (cause.rival === undefined || this.#isSturdier(sighting, cause.rival)))
+      cause.rival = sighting;
+    while (cause.confirmation !== undefined) await cause.confirmation;
+
+    const known = this.#causes.reportedLike(sighting);
     if (known !== undefined && this.#explains(known.failure, sighting)) {
       this.#withdrawDraft(cause, duplicateText(known));
       return ok({ record: known, moves: sighting.trial });
     }
-    if (this.#list.hasEnough && !this.#drafts.has(cause)) return ok({ record: known, moves: null });
+    if (this.#list.hasEnough && cause.draft === undefined) return ok({ record: known, moves: null });
 
     this.#saveDraft(sighting);
+    /** The other failures that the repetitions show. */
     const others: Sighting[] = [];
-    const confirming = this.#confirm(sighting, cause, others).finally(() => this.#confirming.delete(cause));
-    this.#confirming.set(cause, confirming);
-    const blame = await confirming;
+    this.confirming++;
+    const confirmation = this.#confirm(sighting, cause, others).finally(() => {
+      cause.confirmation = undefined;
+      cause.rival = undefined;
+      this.confirming--;
+    });
+    cause.confirmation = confirmation;
+    const resolution = await confirmation;
+
     for (const other of others) {
-      if (!blame.ok) this.#withdrawDraft(this.#causeOf(other), rejectedText);
-      else if (this.#drafts.has(this.#causeOf(other))) await this.followUp(other);
+      if (!resolution.ok) this.#withdrawDraft(this.#causes.of(other), rejectedText);
+      else if (this.#causes.of(other).draft !== undefined) await this.followUp(other);
     }
-    return blame;
+    return resolution;
   }
 
   /** The draft has all moves of the stack, because nothing has shown yet that the suspected ones are enough. */
   #saveDraft(sighting: Sighting): void {
-    const cause = this.#causeOf(sighting);
-    if (this.#drafts.has(cause) || this.#reportedLike(sighting) !== undefined || this.#list.hasEnough) return;
+    if (this.#causes.reportedLike(sighting) !== undefined || this.#list.hasEnough) return;
     const failure = unconfirmed(sighting, sighting.history);
-    this.#drafts.set(cause, this.#list.addDraft(failure, this.#options.phase, sighting.trial));
+    this.#causes.of(sighting).draft ??= this.#list.addDraft(failure, this.#options.phase, sighting.trial);
   }
 
-  #withdrawDraft(cause: string, reason: string): void {
-    const draft = this.#drafts.get(cause);
-    this.#drafts.delete(cause);
+  #withdrawDraft(cause: Cause, reason: string): void {
+    const { draft } = cause;
+    cause.draft = undefined;
     if (draft !== undefined) this.#list.withdraw(draft, reason);
   }
 
@@ -146,9 +163,9 @@ export class Findings {
     return isRepeated && (failures === runs || !this.#options.phase.shrinking.isDeterministic);
   }
 
-  async #confirm(sighting: Sighting, cause: string, others: Sighting[]): Promise<Result<Blame, string>> {
+  async #confirm(sighting: Sighting, cause: Cause, others: Sighting[]): Promise<Result<Resolution, string>> {
     const { phase, repeat, replay } = this.#options;
-    const alike = this.#reportedLike(sighting);
+    const alike = this.#causes.reportedLike(sighting);
     const failure = await this.#mostReliable(sighting, cause, this.#repeaterFor(sighting, cause, others));
 
     const control = phase.shrinking.control?.(failure) ?? null;
@@ -163,24 +180,25 @@ export class Findings {
       await this.#list.recall(failure, phase, (script) => replay(script, this.#priorityOf(sighting, cause)));
     const record = this.#report(failure, cause, failure.isRepeated ? undefined : alike);
     // The next failure that looks like a late comeback at first sight may be one that never ends.
-    if (record !== undefined && !record.failure.symptom.isLate) this.#byCause.set(cause, record);
+    if (record !== undefined && !record.failure.symptom.isLate) cause.reported = record;
     return ok({ record, moves: failure.isRepeated ? failure.trial : null });
   }
 
   /** Before each further repetition, which may have to wait, the draft gets the best result so far. */
-  #repeaterFor(sighting: Sighting, cause: string, others: Sighting[]): Repeater {
+  #repeaterFor(sighting: Sighting, cause: Cause, others: Sighting[]): Repeater {
     const { phase, hasTime, repeat } = this.#options;
     let best: Failure | undefined;
     return {
       phase,
       hasTime,
       repeat: (trial, like) => {
-        const draft = this.#drafts.get(cause);
+        const { draft } = cause;
         if (draft !== undefined && best !== undefined && draft.failure !== best) this.#list.improve(draft, best);
         return repeat(trial, like, this.#priorityOf(sighting, cause));
       },
       onMeasured: (failure) => {
-        const mayBeWithdrawn = phase.shrinking.control?.(failure) != null || this.#reportedLike(failure) !== undefined;
+        const hasControl = phase.shrinking.control?.(failure) != null;
+        const mayBeWithdrawn = hasControl || this.#causes.reportedLike(failure) !== undefined;
         if (failure.isRepeated && !mayBeWithdrawn && isAsReliable(failure, best ?? failure)) best = failure;
       },
       onOther: (other) => {
@@ -190,18 +208,17 @@ export class Findings {
     };
   }
 
-  #priorityOf(sighting: Sighting, cause: string): Priority {
+  #priorityOf(sighting: Sighting, { draft }: Cause): Priority {
     // After a stale read, the trials go on by a weaker guarantee, so they need not wait.
     if (sighting.history.length === 0 && sighting.symptom.stillHolds === undefined) return 'start-check';
-    const record = this.#drafts.get(cause) ?? this.#reportedLike(sighting);
+    const record = draft ?? this.#causes.reportedLike(sighting);
     return record === undefined || this.#list.isUndecided(record) ? 'confirmation' : 'improvement';
   }
 
   /** If the trial is marginal or fails only sometimes, another trial with the same cause may make a better scenario. */
-  async #mostReliable(sighting: Sighting, cause: string, repeater: Repeater): Promise<Failure> {
-    this.#rivals.delete(cause);
+  async #mostReliable(sighting: Sighting, cause: Cause, repeater: Repeater): Promise<Failure> {
     const failure = await confirm(sighting, repeater);
-    const rival = this.#rivals.get(cause);
+    const { rival } = cause;
     if (!rival?.trial.length || !repeater.hasTime()) return failure;
     if (failure.failures === failure.runs && !this.#isSturdier(rival, failure)) return failure;
     const other = await confirm(rival, repeater);
@@ -214,62 +231,22 @@ export class Findings {
   }
 
   /** Finishes the draft of `cause`, unless shrinking has shown that another finding stands for the failure. */
-  #report(failure: Failure, cause: string, alike?: FindingRecord): FindingRecord | undefined {
-    const known = this.#reportedLike(failure) ?? alike;
+  #report(failure: Failure, cause: Cause, alike?: FindingRecord): FindingRecord | undefined {
+    const known = this.#causes.reportedLike(failure) ?? alike;
     if (known !== undefined && (this.#isReliable(known.failure) || !this.#isReliable(failure))) {
       this.#withdrawDraft(cause, duplicateText(known));
       return known;
     }
 
-    const draft = this.#drafts.get(cause);
-    this.#drafts.delete(cause);
+    const { draft } = cause;
+    cause.draft = undefined;
     if (draft === undefined && this.#list.hasEnough) return known;
     const record = draft ? this.#list.finish(draft, failure) : this.#list.addFinal(failure, this.#options.phase);
-    this.#byCause.set(this.#causeOf(failure), record);
+    this.#causes.of(failure).reported = record;
     return record;
-  }
-
-  #causeOf({ symptom, trial }: Sighting | Failure): string {
-    return this.#options.phase.shrinking.causesOf(symptom, trial)[0];
-  }
-
-  #reportedLike({ symptom, trial }: Sighting | Failure): FindingRecord | undefined {
-    const alike = this.#options.phase.shrinking.causesOf(symptom, trial).map((cause) => this.#byCause.get(cause));
-    return alike.findLast((reported) => reported?.failure.isRepeated) ?? alike[0];
   }
 }
 
 function duplicateText({ finding }: FindingRecord): string {
   return `it has the same cause as ${finding.file}`;
-}
-
-/** `fileOf` returns the path for a scenario with this name. */
-export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string) => string): Finding {
-  const { trial, symptom, ran, runs, failures, isRepeated } = failure;
-  const { check, detail, type, kind, writes, race } = symptom;
-  const { name, ...text } = phase.wording.explain(failure);
-  // A busy machine can make an application miss a time limit once. It does not explain a crash or wrong data.
-  const mayBeSlowness =
-    type === 'outage' ||
-    type === 'recovery' ||
-    kind === 'action' ||
-    kind === 'atomic' ||
-    kind === 'race' ||
-    symptom.failure?.code === 'timeout';
-  return {
-    ...text,
-    outcome: isRepeated || !mayBeSlowness ? 'failed' : 'inconclusive',
-    severity: symptom.severity,
-    check,
-    detail,
-    faults: phase.wording.describe(trial).faults,
-    runs,
-    failures,
-    repeated: isRepeated,
-    file: fileOf(name),
-    evidence: ran.evidence,
-    ...(race && { race }),
-    ...(writes && { writes, accept: answersLine(writes.answers) }),
-    ...(ran.result.calls && { calls: ran.result.calls }),
-  };
 }

@@ -13,6 +13,7 @@ import type { Question } from '../result/write-comparison.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { LiveStack, Ran, Script } from './lab.ts';
 import type { Exploration, Finding, TrialResult } from './result.ts';
+import type { Priority } from './scheduler.ts';
 import type { Terms } from './selection.ts';
 import type { Symptom } from './symptom.ts';
 import type { CheckCounts } from './totals.ts';
@@ -24,6 +25,8 @@ export interface Proposal<Move = unknown> {
   readonly kind: TrialResult['phase'];
   /** A lower rank is tried earlier. Equal ranks keep their order. */
   readonly rank: number;
+  /** The priority of its job, unless it is the next trial of an essential. The default is `planned`. */
+  readonly priority?: Extract<Priority, 'early' | 'planned'>;
   /** Decides its shard, and must be equal on all machines. A trial without a key runs in the shard that proposes it. */
   readonly shardKey?: string;
   /** What a pass requires, such as "the loss of db". One tried trial is enough for all with the same text. */
@@ -162,10 +165,8 @@ export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
   isShort(entry: Entry<Move>): boolean;
   /** Returns from how many of these trials the run has recovered, by this time or at all. */
   completedIn(ran: Pick<Ran, 'result'>, batch: readonly Entry<Move>[], byMs?: number): number;
-  /** Whether the search must say so if it has no time for it. */
-  isImportant?(entry: Entry<Move>): boolean;
-  /** Whether a search of a Raft runs it before all trials of other phases that are not essential. */
-  comesEarly?(entry: Entry<Move>): boolean;
+  /** Returns the election sequences that have not run yet. The search says so if it has no time for them. */
+  unrunSequences?(waiting: readonly Entry<Move>[]): readonly Entry<Move>[];
   /** Returns the trial as this seed varies it, or null if its steps do not depend on a seed. */
   withSeed?(trial: readonly Move[], seed: number): readonly Move[] | null;
   /** Narrows the moves that may have caused the failure of a run. Null if it is the last trial that has begun. */

@@ -18,8 +18,8 @@ import { answersFlags, answersLine } from '../scenario/answers.ts';
 import { actionPhrase } from '../scenario/from-commands.ts';
 import { callGrid, commitLines } from './call-trials.ts';
 import { type Exploration, type Finding, rateText, type TrialResult, trialMarks, warningsAndHints } from './result.ts';
+import { notChecked } from './summary.ts';
 import { countsLine, totalsLines } from './totals.ts';
-import { notChecked } from './verdict.ts';
 
 const meanings = {
   passed: 'survived',

@@ -2,24 +2,34 @@
 import { counted } from '../../base/english.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
+import type { TimeAdvice } from './summary.ts';
+import type { OpenWork } from './verdict.ts';
 
 /** Allows for a busier machine, and for the stacks that a change of phase costs. */
 const safetyFactor = 2;
 
+/** For a search that its deadline has ended. */
+export function timeAdviceOf(
+  drivers: readonly Driver[],
+  deadline: Deadline,
+  { unreached, unfinished }: OpenWork,
+): TimeAdvice {
+  const count = drivers.flatMap(({ unrunSequences = [] }) => unrunSequences).length;
+  const withSequences = forText(enoughMsOf(drivers, deadline, sequencesMs(drivers)));
+  const ofSequences =
+    count === 0
+      ? undefined
+      : `${counted(count, 'election sequence')} did not run for lack of time: --for ${withSequences} should run each once`;
+  if (unreached.length + unfinished.length === 0) return { ofSequences };
+
+  const enoughMs = enoughMsOf(drivers, deadline);
+  const ofEssentials = `--for ${forText(enoughMs)} should be enough${count === 0 ? '' : ' for the essential trials'}`;
+  return { enoughMs, ofEssentials, ofSequences };
+}
+
 /** Returns a `--for` that should be enough for the essential work, and for `moreMs` of other trials. */
-export function enoughMsOf(drivers: readonly Driver[], deadline: Deadline, moreMs = 0): number {
+function enoughMsOf(drivers: readonly Driver[], deadline: Deadline, moreMs = 0): number {
   return roundedUp(Math.max(deadline.elapsedMs(), deadline.forMs) + safetyFactor * (essentialMs(drivers) + moreMs));
-}
-
-/** `hasSecondAdvice`: another line names the longer time that the election sequences need. */
-export function adviceText(enoughMs: number, hasSecondAdvice: boolean): string {
-  return `--for ${forText(enoughMs)} should be enough${hasSecondAdvice ? ' for the essential trials' : ''}`;
-}
-
-export function lateSequencesText(drivers: readonly Driver[], deadline: Deadline): string {
-  const count = drivers.flatMap(({ important = [] }) => important).length;
-  const enoughMs = enoughMsOf(drivers, deadline, sequencesMs(drivers));
-  return `${counted(count, 'election sequence')} did not run for lack of time: --for ${forText(enoughMs)} should run each once`;
 }
 
 /**
@@ -38,7 +48,7 @@ function essentialMs(drivers: readonly Driver[]): number {
 }
 
 function sequencesMs(drivers: readonly Driver[]): number {
-  return drivers.reduce((sum, driver) => sum + (driver.important ? driver.neededMs(driver.important) : 0), 0);
+  return drivers.reduce((sum, driver) => sum + (driver.unrunSequences ? driver.neededMs(driver.unrunSequences) : 0), 0);
 }
 
 function roundedUp(ms: number): number {

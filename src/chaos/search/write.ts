@@ -13,7 +13,7 @@ import { rerunHeading } from '../scenario/search-heading.ts';
 import { writeDerivedScenario } from '../scenario-file.ts';
 import { explain } from './cause.ts';
 import { runsWanted } from './confirm.ts';
-import { findingOf } from './findings.ts';
+import { findingOf } from './finding.ts';
 import type { Ran } from './lab.ts';
 import type { Failure, Phase } from './phase.ts';
 import { unwrittenFlags } from './process-lab.ts';

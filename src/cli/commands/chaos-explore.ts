@@ -27,8 +27,8 @@ import { baselineLines, closingLines, failureLines, inconclusiveLines } from '..
 import { type Exploration, extentText, sequencesText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
 import { completed, type Subject } from '../../chaos/search/subject.ts';
+import { notReached } from '../../chaos/search/summary.ts';
 import { checkedLines } from '../../chaos/search/totals.ts';
-import { notReached } from '../../chaos/search/verdict.ts';
 import { writeReport } from '../../chaos/search/write.ts';
 import { readSequences } from '../../chaos/sequence-files.ts';
 import { defaultProcfile } from '../../run/options.ts';

@@ -7,7 +7,7 @@ import { judge } from '../../../src/chaos/runner/judge.ts';
 import { Deadline } from '../../../src/chaos/search/deadline.ts';
 import type { DriverOptions } from '../../../src/chaos/search/driver.ts';
 import { SearchEngine } from '../../../src/chaos/search/engine.ts';
-import { findingOf } from '../../../src/chaos/search/findings.ts';
+import { findingOf } from '../../../src/chaos/search/finding.ts';
 import type { Lab, OnCutOff, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
 import type { Phase } from '../../../src/chaos/search/phase.ts';
 import type { Finding } from '../../../src/chaos/search/result.ts';
@@ -121,6 +121,7 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
     sequences,
     probed: [],
     mayProbeAnything: true,
+    testsOnlyRaft: earlier.length === 0,
     random: seededRandom(1),
     exclusionsOf: async () => new Map(),
   });

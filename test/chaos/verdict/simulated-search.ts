@@ -20,7 +20,7 @@ import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
 import { scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { Deadline } from '../../../src/chaos/search/deadline.ts';
 import { SearchEngine } from '../../../src/chaos/search/engine.ts';
-import { findingOf } from '../../../src/chaos/search/findings.ts';
+import { findingOf } from '../../../src/chaos/search/finding.ts';
 import type { Drive, Lab, Purpose, Ran, Room, Script } from '../../../src/chaos/search/lab.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';

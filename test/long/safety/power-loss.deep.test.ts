@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { causesOf } from '../../../src/chaos/evidence/causes.ts';
 import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
 import type { Exploration } from '../../../src/chaos/search/result.ts';
-import { notReached } from '../../../src/chaos/search/verdict.ts';
+import { notReached } from '../../../src/chaos/search/summary.ts';
 import { endsAsDocumented, needsNats, unprivilegedProject } from '../../support/other-clusters.ts';
 import { realProgram } from '../../support/real-etcd.ts';
 import { whyNoTap } from '../../support/tap.ts';

@@ -47,6 +47,8 @@ interface FaultPhaseOptions {
   readonly mayProbeAnything?: boolean;
   /** What etcd's members report, such as `3.6.5`. */
   readonly etcdVersion?: string;
+  /** The search is about a Raft, and no application calls any of its clusters. */
+  readonly testsOnlyRaft?: boolean;
   readonly shard?: Shard | undefined;
   readonly sequences?: readonly SequenceFile[];
   readonly random: Random;
@@ -59,7 +61,6 @@ const drawsMax = 20;
 export class FaultPhase implements BatchPhase<Move> {
   readonly type = 'batch';
   readonly expectedMs = expectedMs;
-  readonly comesEarly = comesEarly;
   readonly shrinking: Shrinking<Move>;
   readonly wording: Wording<Move>;
   readonly #options: FaultPhaseOptions;
@@ -89,6 +90,16 @@ export class FaultPhase implements BatchPhase<Move> {
   }
 
   async propose(topology: Topology): Promise<readonly Proposal<Move>[]> {
+    return (await this.#newTrials(topology)).map((proposal) => this.#withPriority(proposal));
+  }
+
+  /** Beside an application, only the sequences precede the trials of its actions. */
+  #withPriority(proposal: Proposal<Move>): Proposal<Move> {
+    const isEarly = comesEarly(proposal) && (this.#options.testsOnlyRaft || isPlainSequence(proposal.trial));
+    return isEarly ? { ...proposal, priority: 'early' } : proposal;
+  }
+
+  async #newTrials(topology: Topology): Promise<readonly Proposal<Move>[]> {
     const { scenario, probed, random } = this.#options;
     const choices = choicesOf(topology).filter(({ words }) => !this.#knownFaults.has(words));
     for (const choice of choices) this.#knownFaults.set(choice.words, choice);
@@ -311,8 +322,8 @@ export class FaultPhase implements BatchPhase<Move> {
     return batch.length;
   }
 
-  isImportant(entry: FaultEntry): boolean {
-    return sequencesIn(entry.trial).some(({ seed }) => seed === undefined) && entry.outcome === 'not-tried';
+  unrunSequences(waiting: readonly FaultEntry[]): readonly FaultEntry[] {
+    return waiting.filter(({ trial, outcome }) => isPlainSequence(trial) && outcome === 'not-tried');
   }
 
   withSeed(trial: Trial, seed: number): Trial | null {
@@ -380,6 +391,10 @@ export class FaultPhase implements BatchPhase<Move> {
       ...(sequence?.seed !== undefined && { seed: sequence.seed }),
     };
   }
+}
+
+function isPlainSequence(trial: Trial): boolean {
+  return sequencesIn(trial).some(({ seed }) => seed === undefined);
 }
 
 function shardKeyOf(trial: Trial): string {

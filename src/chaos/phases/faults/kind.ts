@@ -12,7 +12,7 @@ import { sharedServers } from '../../search/reach.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
 import { triesOnlyCalls } from '../../search/selection.ts';
 import { holdOf } from '../../search/timing.ts';
-import { testedClusters } from '../../tested-clusters.ts';
+import { testedClusters, testsOnlyRaft } from '../../tested-clusters.ts';
 import { groupsOf } from '../../topology.ts';
 import { choicesOf, isolationsOf } from './choices.ts';
 import { exclusionsOf, patternComplaints } from './exclusions.ts';
@@ -63,6 +63,7 @@ function phasesOf(
     probed: probes.flatMap(({ processes = [] }) => processes),
     mayProbeAnything: polled.length === 0 || polled.some(({ processes = [] }) => processes.length === 0),
     etcdVersion: etcd.version,
+    testsOnlyRaft: testsOnlyRaft(scenario, topology),
     shard: request.shard,
     sequences: request.sequences,
     random: seededRandom(request.seed),

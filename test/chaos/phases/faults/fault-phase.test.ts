@@ -11,7 +11,7 @@ import {
 import { judge } from '../../../../src/chaos/runner/judge.ts';
 import { Deadline } from '../../../../src/chaos/search/deadline.ts';
 import { SearchEngine } from '../../../../src/chaos/search/engine.ts';
-import { findingOf } from '../../../../src/chaos/search/findings.ts';
+import { findingOf } from '../../../../src/chaos/search/finding.ts';
 import type { Lab, WrittenStep } from '../../../../src/chaos/search/lab.ts';
 import { explorationHtml } from '../../../../src/chaos/search/report.ts';
 import { rateText } from '../../../../src/chaos/search/result.ts';

@@ -9,7 +9,7 @@ import type { DiskResult } from '../../../../src/chaos/result/disk-result.ts';
 import type { ScenarioResult, StepResult } from '../../../../src/chaos/result/result.ts';
 import { Deadline } from '../../../../src/chaos/search/deadline.ts';
 import { SearchEngine } from '../../../../src/chaos/search/engine.ts';
-import { findingOf } from '../../../../src/chaos/search/findings.ts';
+import { findingOf } from '../../../../src/chaos/search/finding.ts';
 import type { Ran, Script } from '../../../../src/chaos/search/lab.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';

@@ -1,0 +1,73 @@
+/**
+ * Decides what becomes of each trial of a batch when their stack has ended. Pure. `blame.ts` may later move the blame for
+ * a failure to another trial, once repetitions have shown the cause.
+ *
+ * A trial passes only if the run has recovered from it, and no doubt about the run can concern it. The trial during which
+ * a failure was complete is its suspect. Example: four trials share a stack.
+ *
+ *   the run                                        kill a   pause b   cut c        kill all
+ *   passes                                         passed   passed    passed       passed
+ *   crashes during the third trial                 passed   passed    failed       unrun
+ *   has a stale read during the second trial       passed   failed    unrun        unrun
+ *   fails a final check, at no known time          retry    retry     retry        failed
+ *   has a final check without a verdict            retry    retry     retry        retry
+ *   ends because the third fault has no effect     passed   passed    retry-miss   unrun
+ */
+
+export type TrialVerdict =
+  /** It has not begun, or only after the failure. It waits again. */
+  | 'unrun'
+  | 'passed'
+  /** It is the suspect of a failure. */
+  | 'failed'
+  /** It is inconclusive, and gets one more run. */
+  | 'retry'
+  /** It does not count: it was over before the probes had seen enough. A later trial holds the fault for longer. */
+  | 'too-short'
+  /** It does not count: its fault had no effect on a fresh stack. */
+  | 'missed'
+  /** Its fault had no effect, but an earlier trial may be the reason. It gets one more run. */
+  | 'retry-miss';
+
+export interface BatchRun {
+  /** Whether each trial may end before the probes have noticed it. It has an item for each trial. */
+  readonly areShort: readonly boolean[];
+  /** From how many trials the run has recovered. */
+  readonly recovered: number;
+  /** From how many trials the run had recovered when its failure was complete. Null if no check has failed. */
+  readonly failedAfter: number | null;
+  readonly failedChecks: number;
+  readonly hasUndecidedCheck: boolean;
+  /** A check has observed too little, so a longer run might have passed. */
+  readonly lacksEvidence: boolean;
+  /** The run has ended at a fault without an effect, or at a sequence that has not reached its state. */
+  readonly hasMissed: boolean;
+}
+
+/** Returns a verdict for each trial, in their order. */
+export function batchVerdicts(run: BatchRun): readonly TrialVerdict[] {
+  const survived = run.failedAfter ?? run.recovered;
+  const lastBegun = Math.min(survived, run.areShort.length - 1);
+  return run.areShort.map((isShort, at) => {
+    if (at > lastBegun) return 'unrun';
+    if (at === lastBegun && run.failedAfter !== null) return 'failed';
+    if (at < survived && clearsSurvivedTrials(run)) return 'passed';
+    if (isShort && run.lacksEvidence) return 'too-short';
+    if (at < lastBegun || !run.hasMissed) return 'retry';
+    return at === 0 ? 'missed' : 'retry-miss';
+  });
+}
+
+/** A check that is undecided, or that has failed only in the end and at no known time, may be about any trial. */
+function clearsSurvivedTrials({
+  areShort,
+  recovered,
+  failedAfter,
+  failedChecks,
+  hasUndecidedCheck,
+}: BatchRun): boolean {
+  if (failedAfter === null) return !hasUndecidedCheck;
+  const isDuringTrial = failedAfter < areShort.length;
+  const hasEndedRun = failedAfter === recovered;
+  return isDuringTrial && (hasEndedRun || failedChecks === 1);
+}

@@ -1,0 +1,115 @@
+/** Assembles the fields of a search's result that the engine knows. Pure. `verdict.ts` decides the outcome. */
+
+import { basename } from 'node:path';
+import { counted } from '../../base/english.ts';
+import { type Qualifier, qualifier, qualifiersOf, underPolicy, type WarningPolicy } from '../../base/qualifier.ts';
+import type { Deadline } from './deadline.ts';
+import type { Driver } from './driver.ts';
+import type { FindingRecord } from './finding-list.ts';
+import { hasRun, isTried, isUnchecked } from './ledger.ts';
+import { type Exploration, type Finding, qualifierFields, type TrialResult } from './result.ts';
+import type { Shard } from './selection.ts';
+import { blockersOf, notChecked, notReached, summaryLinesOf, summaryOf } from './summary.ts';
+import { timeAdviceOf } from './time-advice.ts';
+import type { Totals } from './totals.ts';
+import { openWorkOf, outcomeOf, type Trials } from './verdict.ts';
+
+export type ResultFields = Required<Pick<Exploration, 'summaryLines'>> &
+  Omit<Exploration, 'version' | 'name' | 'project' | 'seed' | 'learned' | 'actions'>;
+
+interface Searched {
+  readonly drivers: readonly Driver[];
+  readonly found: readonly Readonly<FindingRecord>[];
+  readonly totals: Totals;
+  readonly deadline: Deadline;
+  readonly shard: Shard | undefined;
+  /** What has ended the search before its deadline. */
+  readonly stops: readonly string[];
+  /** They come before those of the phases. */
+  readonly qualifiers: readonly Qualifier[];
+  readonly policy: WarningPolicy;
+}
+
+export function resultFieldsOf(searched: Searched): ResultFields {
+  const { drivers, found, totals, deadline, shard, policy } = searched;
+  const trialResults = drivers.flatMap(trialResultsOf);
+  const all = found.map(({ finding }) => withOtherTrials(finding, trialResults));
+  const findings = all.filter(({ isNote }) => !isNote);
+  const notes = all.filter(({ isNote }) => isNote);
+
+  const stops = [...searched.stops, ...drivers.flatMap(({ problem }) => problem ?? [])];
+  const limits = drivers.flatMap(({ phase, ledger }) => phase.limits?.(ledger.entries) ?? []);
+  const [sequences] = limits.flatMap((limit) => limit.sequences ?? []);
+  const questions = limits.flatMap((limit) => limit.questions ?? []);
+  const known = underPolicy(
+    [
+      ...(questions.length === 0 ? [] : [qualifier('open-question', counted(questions.length, 'open question'))]),
+      ...qualifiersOf('search-stopped', stops),
+      ...searched.qualifiers,
+      ...limits.flatMap((limit) => limit.qualifiers),
+    ],
+    policy,
+  );
+
+  const trials = trialsOf(drivers);
+  const open = openWorkOf(trials, findings.length > 0);
+  const advice = stops.length === 0 ? timeAdviceOf(drivers, deadline, open) : {};
+  const qualifiers = [...known, ...blockersOf(open, advice)];
+  const progress = { drivers, shard, noteCount: notes.length, sequences, open, advice, qualifiers: known, policy };
+  return {
+    ...totals,
+    outcome: outcomeOf(findings, qualifiers, policy),
+    summary: summaryOf(progress),
+    summaryLines: summaryLinesOf(progress),
+    extent: { ...extentOf(trials), ...(sequences && { sequences }) },
+    ...(advice.enoughMs !== undefined && { enoughMs: advice.enoughMs }),
+    ...qualifierFields(qualifiers),
+    timeSpent: deadline.timeSpent(),
+    findings,
+    ...(questions.length > 0 && { questions }),
+    ...(notes.length > 0 && { notes }),
+    scenarios: found
+      .filter(({ finding }) => !finding.isNote)
+      .map(({ finding: { file }, failure: { ran } }) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
+    trials: trialResults,
+  };
+}
+
+function trialsOf(drivers: readonly Driver[]): Trials {
+  return {
+    entries: drivers.flatMap(({ ledger }) => ledger.entries).filter(({ exclusion }) => exclusion === undefined),
+    essentials: drivers.flatMap(({ ledger }) => ledger.essentials),
+    unfinished: drivers.flatMap((driver) => driver.unfinished()),
+  };
+}
+
+function extentOf({ entries, essentials }: Trials): Exploration['extent'] {
+  return {
+    planned: entries.length,
+    tried: entries.filter(hasRun).length,
+    essential: essentials.length,
+    essentialTried: essentials.filter((essential) => essential.entries.some(hasRun)).length,
+  };
+}
+
+function withOtherTrials(finding: Finding, trials: readonly TrialResult[]): Finding {
+  // A finding that has only one trial is that trial, whatever shrinking has made of its faults.
+  const own = trials.filter((trial) => trial.finding === finding.file);
+  const others = own.length < 2 ? [] : own.map(({ faults }) => faults).filter((faults) => faults !== finding.faults);
+  return others.length === 0 ? finding : { ...finding, otherTrials: [...new Set(others)] };
+}
+
+function trialResultsOf({ phase, ledger }: Driver): readonly TrialResult[] {
+  const essential = new Set(ledger.essentials.flatMap(({ entries }) => entries.find(isTried) ?? entries[0] ?? []));
+  return [...new Set([...essential, ...ledger.entries])].map((entry) => ({
+    ...phase.wording.describe(entry.trial),
+    phase: entry.kind,
+    essential: essential.has(entry),
+    outcome: isUnchecked(entry) ? 'inconclusive' : entry.outcome,
+    detail: isUnchecked(entry) ? notChecked : (entry.detail ?? notReached),
+    evidence: entry.evidence,
+    checks: entry.checks,
+    ...(entry.symptom?.writes && { missing: [...new Set(entry.symptom.writes.missing.map(({ target }) => target))] }),
+    finding: entry.finding?.file ?? null,
+  }));
+}
