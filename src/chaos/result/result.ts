@@ -260,6 +260,8 @@ interface CheckDetails {
   readonly staysDown?: true;
   /** Set if the check has no limit, so that it only reports a figure. */
   readonly isMeasurement?: true;
+  /** The output with which a crashed process has said why it exited. */
+  readonly error?: string;
   /** The first line of output that a `never` probe has matched. */
   readonly line?: string;
   /** The time that decided the outcome. Absent if that is the whole run. */

@@ -1,15 +1,17 @@
 /** Runs the trials of a batch phase on several stacks at once. Pure: the `Lab` runs the stacks. */
+import { invariant } from '../../base/assert.ts';
 import type { ScenarioResult } from '../result/result.ts';
 import type { ReportedTopology } from '../topology.ts';
-import { batchVerdicts, type TrialVerdict } from './batch-verdicts.ts';
+import { batchVerdicts, suspectAt, type TrialVerdict } from './batch-verdicts.ts';
 import type { RunnableJob } from './dispatcher.ts';
 import { causeText, type Driver, type DriverOptions } from './driver.ts';
 import { Findings } from './findings.ts';
 import { lacksEvidence, precedesFaults, type Ran } from './lab.ts';
 import { TrialLedger } from './ledger.ts';
-import type { BatchPhase, Entry, Proposal, Sighting } from './phase.ts';
+import type { BatchPhase, Entry, Proposal, Sighting, Suspects } from './phase.ts';
 import type { Job, Priority } from './scheduler.ts';
-import { decidedMs, type Symptom } from './symptom.ts';
+import { sightedSymptoms } from './sighted-symptoms.ts';
+import { decidedMs } from './symptom.ts';
 import { passedCounts } from './totals.ts';
 
 /** A guess at how long a stack takes after its last trial. */
@@ -25,15 +27,18 @@ export class BatchDriver implements Driver {
   readonly #options: DriverOptions;
   readonly #findings: Findings;
   readonly #running = new Set<readonly Entry[]>();
+  /** The failed trials that `goPastCrash` has not seen, and whether each has ended in a crash after a power failure. */
+  readonly #awaitingRerun = new Map<Entry, boolean>();
 
   constructor(phase: BatchPhase, options: DriverOptions) {
-    const { dispatcher, deadline, selection, list, violations } = options;
+    const { dispatcher, deadline, selection, list, causes, violations } = options;
     this.phase = phase;
     this.#options = options;
     this.ledger = new TrialLedger(phase, selection);
     this.#findings = new Findings({
       phase,
       list,
+      causes,
       violations,
       ledger: this.ledger,
       hasTime: () => deadline.leftForShrinkingMs() > deadline.startupMs,
@@ -116,9 +121,26 @@ export class BatchDriver implements Driver {
     return trial.length === history.length ? result.durationMs : Math.min(result.durationMs, ofSteps);
   }
 
-  /** Follows up a failure that no fault has caused. The dispatcher awaits that. */
-  followUpStart(ran: Ran, symptom: Symptom): void {
-    this.#options.dispatcher.track(this.#findings.followUp({ trial: [], history: [], symptom, ran, isDelayed: false }));
+  /** Follows up the failures that no fault has caused. The dispatcher awaits that. */
+  followUpStart(ran: Ran, symptoms = sightedSymptoms(ran.symptoms)): void {
+    for (const symptom of symptoms)
+      this.#options.dispatcher.track(
+        this.#findings.followUp({ trial: [], history: [], symptom, ran, isDelayed: false }),
+      );
+  }
+
+  /**
+   * Once a power failure has kept a process from starting, this adds the reruns of the trials that have failed since the
+   * last call. Returns whether any trial runs with other moves than were planned.
+   */
+  goPastCrash(): boolean {
+    const { phase, ledger } = this;
+    for (const [entry, hasCrashed] of this.#awaitingRerun) {
+      const rerun = phase.rerunOf?.(entry, hasCrashed) ?? null;
+      if (rerun !== null) ledger.addRerun(rerun);
+    }
+    this.#awaitingRerun.clear();
+    return ledger.entries.some((entry) => (phase.pastCrash?.(entry) ?? entry.trial) !== entry.trial);
   }
 
   status(): string {
@@ -151,7 +173,8 @@ export class BatchDriver implements Driver {
   async #try(batch: readonly Entry[]): Promise<void> {
     const { phase, ledger } = this;
     this.#options.deadline.spendOn(`trials of ${phase.wording.name}, with their repetitions`);
-    for (const entry of batch) ledger.start(entry);
+    const isPastCrash = this.#options.list.unstartable !== undefined;
+    for (const entry of batch) ledger.start(entry, isPastCrash ? phase.pastCrash?.(entry) : undefined);
     this.#running.add(batch);
     const isLong = batch.some((entry) => entry.isRetried || phase.isLong(entry));
     const script = phase.scriptOf(batch.flatMap(({ trial }) => trial));
@@ -167,34 +190,52 @@ export class BatchDriver implements Driver {
 
   #record(batch: readonly Entry[], ran: Ran): void {
     const { phase, ledger } = this;
-    const { result, evidence } = ran;
-    const [symptom] = ran.symptoms;
-    if (symptom !== undefined && precedesFaults(ran, symptom)) {
-      for (const entry of batch)
-        ledger.retry(entry, { outcome: 'inconclusive', detail: `before any fault: ${symptom.detail}` });
-      this.followUpStart(ran, symptom);
+    const sighted = sightedSymptoms(ran.symptoms);
+    const early = sighted.filter((symptom) => precedesFaults(ran, symptom));
+    const failures = sighted
+      .filter((symptom) => !early.includes(symptom))
+      // A history is checked in the end, when later trials have run too.
+      .map((symptom) => ({ symptom, after: phase.completedIn(ran, batch, decidedMs(symptom)) }));
+
+    this.followUpStart(ran, early);
+    if (early[0] !== undefined && failures.length === 0) {
+      const detail = `before any fault: ${early[0].detail}`;
+      for (const entry of batch) ledger.retry(entry, { outcome: 'inconclusive', detail });
       return;
     }
+
+    this.#settle(
+      batch,
+      ran,
+      failures.map(({ after }) => after),
+    );
+    for (const { symptom, after } of failures) {
+      const begun = batch.slice(0, suspectAt(after, batch.length) + 1);
+      this.#followUp(begun, { symptom, ran }, phase.suspectsIn?.(ran, symptom, batch));
+    }
+  }
+
+  /** Carries out what `batch-verdicts.ts` decides. */
+  #settle(batch: readonly Entry[], ran: Ran, failedAfter: readonly number[]): void {
+    const { phase, ledger } = this;
+    const { result, evidence } = ran;
     const miss = result.steps.find(
       ({ action, outcome }) => (action === 'fault' || action === 'sequence') && outcome === 'inconclusive',
     );
     const verdicts = batchVerdicts({
       areShort: batch.map((entry) => phase.isShort(entry)),
       recovered: phase.completedIn(ran, batch),
-      // A history is checked in the end, when later trials have run too.
-      failedAfter: symptom === undefined ? null : phase.completedIn(ran, batch, decidedMs(symptom)),
+      failedAfter,
       failedChecks: ran.symptoms.length,
       hasUndecidedCheck: result.checks.some(({ outcome }) => outcome === 'inconclusive'),
       lacksEvidence: lacksEvidence(ran),
       hasMissed: miss !== undefined,
     });
-    const begun = batch.filter((_, at) => verdicts[at] !== 'unrun');
-    ledger.putBack(batch.slice(begun.length));
 
     const seen = { evidence, checks: passedCounts(result), detail: causeText(ran) };
     const missed = { ...seen, outcome: 'not-tried', detail: miss?.detail ?? '', hasMissed: true } as const;
     const settlers: Readonly<Record<TrialVerdict, (entry: Entry) => void>> = {
-      unrun() {},
+      unrun: (entry) => ledger.putBack([entry]),
       passed: (entry) => ledger.settle(entry, { ...seen, outcome: 'passed', detail: '' }),
       failed: (entry) => ledger.settle(entry, { ...seen, outcome: 'failed' }),
       retry: (entry) => ledger.retry(entry, { ...seen, outcome: 'inconclusive' }),
@@ -202,14 +243,21 @@ export class BatchDriver implements Driver {
       missed: (entry) => ledger.settle(entry, missed),
       'retry-miss': (entry) => ledger.retry(entry, missed),
     };
-    for (const [at, entry] of begun.entries()) settlers[verdicts[at] ?? 'unrun'](entry);
+    for (const [at, entry] of batch.entries()) settlers[verdicts[at] ?? 'unrun'](entry);
+  }
 
-    const last = begun.at(-1);
-    if (last === undefined || symptom === undefined) return;
-    const history = begun.flatMap(({ trial }) => trial);
-    const suspects = phase.suspectsIn?.(ran, batch) ?? { trial: last.trial, history };
+  /** The last of the `begun` trials is the suspect. */
+  #followUp(
+    begun: readonly Entry[],
+    failure: Pick<Sighting, 'symptom' | 'ran'>,
+    narrowed: Suspects<unknown> | null | undefined,
+  ): void {
+    const suspect = begun.at(-1);
+    invariant(suspect !== undefined, 'a batch has a trial');
+    const suspects = narrowed ?? { trial: suspect.trial, history: begun.flatMap(({ trial }) => trial) };
+    this.#awaitingRerun.set(suspect, this.#awaitingRerun.get(suspect) || failure.symptom.isAfterPowerFailure === true);
     this.#options.dispatcher.track(
-      this.#findings.followUp({ ...suspects, symptom, ran, isDelayed: false }, last, begun),
+      this.#findings.followUp({ ...suspects, ...failure, isDelayed: false }, suspect, begun),
     );
   }
 }

@@ -9,6 +9,7 @@
  *   passes                                         passed   passed    passed       passed
  *   crashes during the third trial                 passed   passed    failed       unrun
  *   has a stale read during the second trial       passed   failed    unrun        unrun
+ *   has that stale read, and that crash            retry    failed    failed       unrun
  *   fails a final check, at no known time          retry    retry     retry        failed
  *   has a final check without a verdict            retry    retry     retry        retry
  *   ends because the third fault has no effect     passed   passed    retry-miss   unrun
@@ -34,8 +35,8 @@ export interface BatchRun {
   readonly areShort: readonly boolean[];
   /** From how many trials the run has recovered. */
   readonly recovered: number;
-  /** From how many trials the run had recovered when its failure was complete. Null if no check has failed. */
-  readonly failedAfter: number | null;
+  /** For each failure that gets a finding: from how many trials the run had recovered when the failure was complete. */
+  readonly failedAfter: readonly number[];
   readonly failedChecks: number;
   readonly hasUndecidedCheck: boolean;
   /** A check has observed too little, so a longer run might have passed. */
@@ -46,28 +47,29 @@ export interface BatchRun {
 
 /** Returns a verdict for each trial, in their order. */
 export function batchVerdicts(run: BatchRun): readonly TrialVerdict[] {
-  const survived = run.failedAfter ?? run.recovered;
-  const lastBegun = Math.min(survived, run.areShort.length - 1);
-  return run.areShort.map((isShort, at) => {
+  const { areShort, recovered, failedAfter } = run;
+  const suspects = failedAfter.map((count) => suspectAt(count, areShort.length));
+  const survived = Math.min(recovered, ...failedAfter);
+  const lastBegun = suspects.length === 0 ? Math.min(recovered, areShort.length - 1) : Math.max(...suspects);
+  return areShort.map((isShort, at) => {
     if (at > lastBegun) return 'unrun';
-    if (at === lastBegun && run.failedAfter !== null) return 'failed';
-    if (at < survived && clearsSurvivedTrials(run)) return 'passed';
+    if (suspects.includes(at)) return 'failed';
+    if (at < survived && clearsSurvivedTrials(run, survived)) return 'passed';
     if (isShort && run.lacksEvidence) return 'too-short';
     if (at < lastBegun || !run.hasMissed) return 'retry';
     return at === 0 ? 'missed' : 'retry-miss';
   });
 }
 
+/** Returns the index of the trial that was running, or of the last trial if the run had recovered from all. */
+export function suspectAt(failedAfter: number, trialCount: number): number {
+  return Math.min(failedAfter, trialCount - 1);
+}
+
 /** A check that is undecided, or that has failed only in the end and at no known time, may be about any trial. */
-function clearsSurvivedTrials({
-  areShort,
-  recovered,
-  failedAfter,
-  failedChecks,
-  hasUndecidedCheck,
-}: BatchRun): boolean {
-  if (failedAfter === null) return !hasUndecidedCheck;
-  const isDuringTrial = failedAfter < areShort.length;
-  const hasEndedRun = failedAfter === recovered;
-  return isDuringTrial && (hasEndedRun || failedChecks === 1);
+function clearsSurvivedTrials(run: BatchRun, survived: number): boolean {
+  if (run.failedAfter.length === 0) return !run.hasUndecidedCheck;
+  const isDuringTrial = survived < run.areShort.length;
+  const hasEndedRun = survived === run.recovered;
+  return isDuringTrial && (hasEndedRun || run.failedChecks === 1);
 }

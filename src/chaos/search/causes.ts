@@ -1,4 +1,9 @@
-/** What a search knows about each cause of its failures. Pure. `findings.ts` draws the life cycle. */
+/**
+ * What a search knows about each cause of its failures. Pure. `findings.ts` draws the life cycle.
+ *
+ * A crash with an error is one cause, whichever phase and fault bring it about. Each phase groups its other failures by
+ * itself, with `Shrinking.causesOf`.
+ */
 
 import type { FindingRecord } from './finding-list.ts';
 import type { Failure, Phase, Sighting } from './phase.ts';
@@ -7,8 +12,8 @@ import type { Failure, Phase, Sighting } from './phase.ts';
 export interface Cause {
   /** The finding of its first sighting, until the repetitions have ended. */
   draft?: FindingRecord | undefined;
-  /** Present while a sighting is being repeated. Other sightings wait for that. */
-  confirmation?: Promise<unknown> | undefined;
+  /** Present while this phase repeats a sighting. */
+  confirmation?: { readonly phase: Phase; readonly done: Promise<unknown> } | undefined;
   /** Another sighting that came during the repetitions. It is repeated too if it may make a more reliable scenario. */
   rival?: Sighting | undefined;
   /** The finding whose repetitions have ended. */
@@ -17,27 +22,35 @@ export interface Cause {
 
 type Failed = Pick<Failure, 'symptom' | 'trial'>;
 
+/** Returns the key of a failure's cause, and then the keys of more general causes. */
+export function causeKeysOf({ symptom, trial }: Failed, { shrinking }: Phase): readonly [string, ...string[]] {
+  const ofPhase = shrinking.causesOf(symptom, trial);
+  if (symptom.error === undefined) return ofPhase;
+
+  const ofCrash = JSON.stringify([symptom.key, symptom.manner, symptom.error]);
+  // A crash that may be only a note belongs to a finding with the same error, but never the other way round.
+  return ofPhase[0] === ofPhase.at(-1) ? [ofCrash] : [`${ofCrash} ${ofPhase[0]}`, ofCrash];
+}
+
 export class Causes {
-  readonly #phase: Phase;
-  readonly #byKey = new Map<string, Cause>();
+  /** Those of crashes with an error are under `null`. */
+  readonly #byPhase = new Map<Phase | null, Map<string, Cause>>();
 
-  constructor(phase: Phase) {
-    this.#phase = phase;
-  }
-
-  of({ symptom, trial }: Failed): Cause {
-    return this.#withKey(this.#phase.shrinking.causesOf(symptom, trial)[0]);
+  of(failed: Failed, phase: Phase): Cause {
+    return this.#withKey(causeKeysOf(failed, phase)[0], failed, phase);
   }
 
   /** Returns the reported finding with the same cause. One with a more general cause is preferred if it has repeated. */
-  reportedLike({ symptom, trial }: Failed): FindingRecord | undefined {
-    const alike = this.#phase.shrinking.causesOf(symptom, trial).map((key) => this.#withKey(key).reported);
+  reportedLike(failed: Failed, phase: Phase): FindingRecord | undefined {
+    const alike = causeKeysOf(failed, phase).map((key) => this.#withKey(key, failed, phase).reported);
     return alike.findLast((reported) => reported?.failure.isRepeated) ?? alike[0];
   }
 
-  #withKey(key: string): Cause {
-    const cause = this.#byKey.get(key) ?? {};
-    this.#byKey.set(key, cause);
+  #withKey(key: string, { symptom }: Failed, phase: Phase): Cause {
+    const owner = symptom.error === undefined ? phase : null;
+    const byKey = this.#byPhase.get(owner) ?? new Map<string, Cause>();
+    const cause = byKey.get(key) ?? {};
+    this.#byPhase.set(owner, byKey.set(key, cause));
     return cause;
   }
 }

@@ -3,7 +3,8 @@
 import { SerialQueue } from '../../base/serial-queue.ts';
 import { precedesFaults, type Ran } from './lab.ts';
 import type { Failure, Phase, Sighting } from './phase.ts';
-import { bySeverity } from './symptom.ts';
+import { isSameData, sightedSymptoms } from './sighted-symptoms.ts';
+import { bySeverity, isSameFailure, type Symptom } from './symptom.ts';
 
 export interface Repeater {
   readonly phase: Phase;
@@ -12,7 +13,7 @@ export interface Repeater {
   hasTime(): boolean;
   /** Gets the failure rate of each variant that may become the result. */
   onMeasured?(failure: Failure): void;
-  /** Gets the runs that fail in another way, or also in a worse one. */
+  /** Gets the other failures of the repetitions, unless they may only follow from the repeated one. */
   onOther(sighting: Sighting): void;
 }
 
@@ -52,6 +53,13 @@ async function narrowed(sighting: Sighting, variants: Variants, phase: Phase): P
   return variants.shrunk(
     amplified !== null && (await variants.fails(amplified)) ? amplified : await variants.halved(history),
   );
+}
+
+/** Whether a symptom of a repetition needs its own finding. `same` is the symptom that the repetition has looked for. */
+function isOtherFailure(symptom: Symptom, same: Symptom | undefined): boolean {
+  if (same === undefined) return true;
+  if (symptom === same || isSameData(symptom, same)) return false;
+  return symptom.severity === 'wrong-data' || symptom.type === 'crash' || bySeverity(symptom, same) < 0;
 }
 
 /** Runs variants of a failed trial, and remembers their results. */
@@ -144,20 +152,27 @@ class Variants {
   async #run(trial: Trial, isRestart = false): Promise<void> {
     const ran = await this.#repeater.repeat(trial, this.#sighting);
     if (ran === null || (ran.result.outcome === 'inconclusive' && ran.symptoms.length === 0)) return;
-    const same = ran.symptoms.find(({ key }) => key === this.#sighting.symptom.key);
-    const [other] = ran.symptoms;
-    const met = other !== undefined && precedesFaults(ran, same ?? other) ? [] : trial;
+    const wanted = this.#sighting.symptom;
+    // Moves that have shown this crash before still fail, although they may end with another error, such as EPIPE.
+    const isKnownToFail = this.#recordOf(trial).failures > 0;
+    const alike = ran.symptoms.find((symptom) => isSameFailure(symptom, wanted));
+    const same = alike ?? ran.symptoms.find(({ key }) => isKnownToFail && key === wanted.key);
+    const movesBefore = (symptom: Symptom | undefined) => (symptom && precedesFaults(ran, symptom) ? [] : trial);
+    const met = movesBefore(same ?? ran.symptoms[0]);
     const isDelayed =
       this.#repeater.phase.type === 'live' && ran.result.steps.every(({ outcome }) => outcome === 'passed');
-    if (other !== undefined && (same === undefined || bySeverity(other, same) < 0))
-      this.#repeater.onOther({ trial: met, history: met, symptom: other, ran, isDelayed });
+    for (const symptom of sightedSymptoms(ran.symptoms).filter((other) => isOtherFailure(other, same))) {
+      const moves = movesBefore(symptom);
+      this.#repeater.onOther({ trial: moves, history: moves, symptom, ran, isDelayed });
+    }
     // A run that has ended before its first fault says nothing about the trial.
     if (same === undefined && met.length < trial.length)
       return isRestart ? undefined : this.#restarts.run(() => this.#run(trial, true));
     // A failure before the fault counts for the trial without faults.
     const record = this.#recordOf(met);
-    const failure = same && { symptom: same, ran, isDelayed, failures: record.failures + 1, isRepeated: true };
-    this.#records.set(this.#keyOf(met), { ...record, runs: record.runs + 1, ...failure });
+    const count = same && { failures: record.failures + 1, isRepeated: true };
+    const example = alike && { symptom: alike, ran, isDelayed };
+    this.#records.set(this.#keyOf(met), { ...record, runs: record.runs + 1, ...count, ...example });
   }
 
   #subset(trial: Trial, keeps: (at: number) => boolean): Trial {

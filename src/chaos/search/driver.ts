@@ -1,6 +1,7 @@
 /** What the engine needs from the code that runs the trials of one phase. Pure. */
 import { causesOf } from '../evidence/causes.ts';
 import type { ReportedTopology } from '../topology.ts';
+import type { Causes } from './causes.ts';
 import type { Deadline } from './deadline.ts';
 import type { Dispatcher, RunnableJob } from './dispatcher.ts';
 import type { FindingList } from './finding-list.ts';
@@ -19,6 +20,7 @@ export interface DriverOptions {
   readonly deadline: Deadline;
   readonly selection: TrialSelection;
   readonly list: FindingList;
+  readonly causes: Causes;
   /** The scenarios of earlier findings. */
   readonly saved?: Pick<SavedFindings, 'fileWith' | 'seeds'>;
   /** Is called whenever the phase has planned trials, with the lines for the user. */

@@ -5,6 +5,7 @@ import { messageOf } from '../../base/thrown.ts';
 import { type Consistency, consistencies } from '../history/workloads/history.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { BatchDriver } from './batch-driver.ts';
+import { Causes } from './causes.ts';
 import { Dispatcher, type RunnableJob } from './dispatcher.ts';
 import type { Driver, DriverOptions } from './driver.ts';
 import { FindingList, type FindingListener } from './finding-list.ts';
@@ -60,6 +61,7 @@ export class SearchEngine {
   #active: Driver | undefined;
   #isPlanned = false;
   #hasAdvisedOnTime = false;
+  #hasAnnouncedKills = false;
   #consistency: Consistency = 'linearizable';
   /** Undefined until the first job that could run beside another. */
   #sideBySide: SideBySide | undefined;
@@ -80,6 +82,7 @@ export class SearchEngine {
       ...options,
       lab,
       list: this.#list,
+      causes: new Causes(),
       dispatcher: this.#dispatcher,
       onPlan: (lines) => this.#onPlan(lines),
     };
@@ -110,12 +113,11 @@ export class SearchEngine {
    */
   async search(failed?: Ran): Promise<void> {
     try {
-      const [symptom] = failed?.symptoms ?? [];
       const isHopeless = failed?.symptoms.some(({ stillHolds }) => stillHolds === undefined) === true;
       if (failed !== undefined) this.#weaken(failed);
       if (isHopeless) this.#errors.push('no fault was tried, because the run without faults has failed');
       else await this.#planBatches();
-      if (failed !== undefined && symptom !== undefined) this.#batchDrivers.at(-1)?.followUpStart(failed, symptom);
+      if (failed !== undefined) this.#batchDrivers.at(-1)?.followUpStart(failed);
       const triesFaults = () => !isHopeless && !this.#drivers.some(({ isStackBroken }) => isStackBroken);
       await this.#dispatcher.run({
         jobs: () => (triesFaults() ? this.#jobs() : []),
@@ -170,6 +172,7 @@ export class SearchEngine {
   }
 
   #jobs(): readonly RunnableJob[] {
+    this.#goPastCrash();
     // It also runs after the deadline, because its phases then say what a pass lacks.
     const survey: RunnableJob = { priority: 'survey', expectedMs: surveyedMs, run: () => this.#addSurveyedPhases() };
     const ofDrivers = this.#drivers.flatMap((driver) => this.#jobOf(driver) ?? []);
@@ -206,7 +209,7 @@ export class SearchEngine {
     if (sideBySide.type === 'unexplained') listener.note(`! ${sideBySide.text}`);
     if (sideBySide.type === 'fails-alone') {
       this.#weaken(sideBySide.ran);
-      this.#batchDrivers.at(-1)?.followUpStart(sideBySide.ran, sideBySide.symptom);
+      this.#batchDrivers.at(-1)?.followUpStart(sideBySide.ran);
     }
   }
 
@@ -240,6 +243,18 @@ export class SearchEngine {
     if (text === null) return;
     this.#hasAdvisedOnTime = true;
     listener.note(text);
+  }
+
+  /** Every further power failure might end in the same crash, and so hide the other bugs. */
+  #goPastCrash(): void {
+    const { unstartable, hasEnough } = this.#list;
+    if (unstartable === undefined || hasEnough) return;
+    const changed = this.#batchDrivers.filter((driver) => driver.goPastCrash());
+    if (changed.length === 0 || this.#hasAnnouncedKills) return;
+    this.#hasAnnouncedKills = true;
+    this.#options.listener.note(
+      `${unstartable} has not started after a power failure, so later sequences and storms restart members by a kill`,
+    );
   }
 
   #weaken({ symptoms }: Ran): void {

@@ -1,7 +1,7 @@
 /** The findings of all phases. Each is saved at its first sighting, and then improved or withdrawn. Pure. */
 import type { Deadline } from './deadline.ts';
 import type { Ran, Script } from './lab.ts';
-import type { Failure, Phase } from './phase.ts';
+import type { Entry, Failure, Phase } from './phase.ts';
 import type { Finding } from './result.ts';
 import { bySeverity } from './symptom.ts';
 
@@ -22,12 +22,15 @@ export interface FindingListener {
 
 /** The current form of one finding. Only `FindingList` changes it. */
 export interface FindingRecord {
-  readonly phase: Phase;
+  /** The phase of `failure`. */
+  phase: Phase;
   failure: Failure;
   finding: Finding;
   shown?: Finding;
   /** Its repetitions have ended. */
   isFinal: boolean;
+  /** The trials that it stands for, of any phase. */
+  readonly trials: Set<Entry>;
 }
 
 export class FindingList {
@@ -37,6 +40,7 @@ export class FindingList {
   readonly #deadline: Deadline;
   readonly #max: number | undefined;
   readonly #records = new Set<FindingRecord>();
+  #unstartable: string | undefined;
 
   constructor(listener: FindingListener, deadline: Deadline, max?: number) {
     this.#listener = listener;
@@ -62,22 +66,37 @@ export class FindingList {
   }
 
   /** Saves an intermediate result of the repetitions. */
-  improve(record: FindingRecord, failure: Failure): void {
-    record.finding = this.#listener.save(failure, record.phase, record.finding);
+  improve(record: FindingRecord, failure: Failure, phase: Phase): void {
+    record.finding = this.#listener.save(failure, phase, record.finding);
+    record.phase = phase;
     record.failure = failure;
     this.#publish(record);
   }
 
-  finish(record: FindingRecord, failure: Failure): FindingRecord {
+  finish(record: FindingRecord, failure: Failure, phase: Phase): FindingRecord {
     record.isFinal = true;
-    this.improve(record, failure);
+    this.improve(record, failure, phase);
     return record;
   }
 
-  withdraw(record: FindingRecord, reason: string): void {
+  addTrial(record: FindingRecord, trial: Entry): void {
+    record.trials.add(trial);
+  }
+
+  /** `successor` stands for its trials from now on. */
+  withdraw(record: FindingRecord, reason: string, successor?: FindingRecord): void {
+    for (const trial of record.trials) successor?.trials.add(trial);
     this.#records.delete(record);
     this.#listener.withdraw?.(record.finding, reason);
     this.#applyLimit();
+  }
+
+  /** The process that a power failure has kept from starting, in a finding that fails the search. */
+  get unstartable(): string | undefined {
+    const isBlocking = ({ finding, failure }: FindingRecord) =>
+      failsSearch(finding) && failure.symptom.isAfterPowerFailure;
+    this.#unstartable ??= [...this.#records].find(isBlocking)?.failure.symptom.process;
+    return this.#unstartable;
   }
 
   async recall(failure: Failure, phase: Phase, replay: Replay): Promise<void> {
@@ -90,7 +109,7 @@ export class FindingList {
   }
 
   #add(failure: Failure, phase: Phase, isFinal: boolean): FindingRecord {
-    const record = { phase, failure, finding: this.#listener.save(failure, phase), isFinal };
+    const record = { phase, failure, finding: this.#listener.save(failure, phase), isFinal, trials: new Set<Entry>() };
     this.#records.add(record);
     this.#publish(record);
     return record;

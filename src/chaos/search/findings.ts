@@ -1,8 +1,8 @@
 /**
  * Takes each failure of a phase from its first sighting to a finding, and keeps one finding for each cause. Pure.
  *
- *   sighting     a run has failed a check. The trial that was running is the suspect.
- *      │ a reliable finding has the same cause → that finding stands for the sighting, and nothing is repeated
+ *   sighting     a run has failed a check, and `sighted-symptoms.ts` has chosen it. The running trial is the suspect.
+ *      │ a reliable finding has the same cause, or another phase is repeating it → that finding stands for the sighting
  *   draft        its scenario is saved at once, with all moves of the stack
  *      │ `confirm.ts` repeats and shrinks the moves on fresh stacks. Later sightings of the cause wait.
  *   failure      the fewest moves that fail alike, with their failure rate
@@ -17,18 +17,20 @@
 
 import { err, ok, type Result } from '../../base/result.ts';
 import { culpritOf } from './blame.ts';
-import { type Cause, Causes } from './causes.ts';
+import type { Cause, Causes } from './causes.ts';
 import { confirm, isAsReliable, type Repeater, unconfirmed } from './confirm.ts';
 import type { FindingList, FindingRecord } from './finding-list.ts';
 import type { Ran, Script } from './lab.ts';
-import type { TrialLedger } from './ledger.ts';
+import type { TrialLedger, Verdict } from './ledger.ts';
 import type { Entry, Failure, Sighting } from './phase.ts';
 import type { Priority } from './scheduler.ts';
+import { bySeverity, type Symptom } from './symptom.ts';
 import type { Violations } from './violations.ts';
 
 export interface FindingsOptions extends Pick<Repeater, 'phase' | 'hasTime'> {
   readonly ledger: TrialLedger;
   readonly list: FindingList;
+  readonly causes: Causes;
   readonly violations: Violations;
   /** Runs a trial, judged as the sighting was. Resolves to null if there is no verdict. */
   repeat(trial: Failure['trial'], sighting: Sighting, priority: Priority): Promise<Ran | null>;
@@ -44,8 +46,6 @@ interface Resolution {
   readonly moves: readonly unknown[] | null;
 }
 
-const rejectedText = 'the same work fails without faults';
-
 export class Findings {
   /** Why the phase cannot go on, or null. */
   problem: string | null = null;
@@ -54,13 +54,11 @@ export class Findings {
   readonly #options: FindingsOptions;
   readonly #ledger: TrialLedger;
   readonly #list: FindingList;
-  readonly #causes: Causes;
 
   constructor(options: FindingsOptions) {
     this.#options = options;
     this.#ledger = options.ledger;
     this.#list = options.list;
-    this.#causes = new Causes(options.phase);
   }
 
   /** Resolves when the blame is settled. `begun` are the trials of the stack, including the `suspect`. */
@@ -72,33 +70,37 @@ export class Findings {
       detail: `${symptom.check}: ${symptom.detail}`,
       evidence: ran.evidence,
     } as const;
-    if (suspect !== undefined) this.#ledger.settle(suspect, { ...failed, symptom });
+    const settle = (entry: Entry, verdict: Verdict) => {
+      if (!hasWorseFailure(entry, symptom)) this.#ledger.settle(entry, verdict);
+    };
+    if (suspect !== undefined) settle(suspect, { ...failed, symptom });
 
     const resolution = await this.#resolve(sighting);
     if (!resolution.ok) this.problem = resolution.error;
     if (suspect === undefined) return;
-    if (!resolution.ok) return this.#ledger.settle(suspect, { outcome: 'not-tried', detail: resolution.error });
+    if (!resolution.ok) return settle(suspect, { outcome: 'not-tried', detail: resolution.error });
     const { record, moves } = resolution.value;
     if (record === undefined) return;
 
     const { finding } = record;
     const nameOf = (move: unknown) => JSON.stringify(this.#options.phase.termsOf(move));
     const culprit = culpritOf({ suspect, begun, moves, nameOf });
+    this.#list.addTrial(record, culprit ?? suspect);
     if (culprit === null) {
       const detail = `one or more of the ${begun.length} trials of its stack have caused ${finding.file}`;
-      return this.#ledger.settle(suspect, { outcome: 'inconclusive', detail, finding });
+      return settle(suspect, { outcome: 'inconclusive', detail, finding });
     }
-    this.#ledger.settle(culprit, { ...failed, symptom, finding });
-    if (culprit !== suspect)
+    settle(culprit, { ...failed, symptom, finding });
+    if (culprit !== suspect && !hasWorseFailure(suspect, symptom))
       this.#ledger.retry(suspect, { outcome: 'not-tried', detail: 'an earlier trial had damaged its stack' });
   }
 
   /** Reports a failure that the search has had no time to repeat, unless a finding has the same cause. */
   reportUnconfirmed(sighting: Sighting, suspect: Entry): void {
     const { symptom, ran, trial } = sighting;
-    const record =
-      this.#causes.reportedLike(sighting) ?? this.#report(unconfirmed(sighting, trial), this.#causes.of(sighting));
+    const record = this.#reportedLike(sighting) ?? this.#report(unconfirmed(sighting, trial), this.#causeOf(sighting));
     if (record === undefined) return;
+    this.#list.addTrial(record, suspect);
     const { finding } = record;
     const detail = `not confirmed: it looks like ${finding.file}`;
     this.#ledger.settle(suspect, { outcome: 'inconclusive', detail, evidence: ran.evidence, symptom, finding });
@@ -106,14 +108,18 @@ export class Findings {
 
   /** The error says why the failure is no finding, and why the phase cannot go on. */
   async #resolve(sighting: Sighting): Promise<Result<Resolution, string>> {
-    const cause = this.#causes.of(sighting);
-    if (cause.confirmation && (cause.rival === undefined || this.#isSturdier(sighting, cause.rival)))
+    const cause = this.#causeOf(sighting);
+    const { phase } = this.#options;
+    if (cause.confirmation?.phase === phase && (cause.rival === undefined || this.#isSturdier(sighting, cause.rival)))
       cause.rival = sighting;
-    while (cause.confirmation !== undefined) await cause.confirmation;
+    while (cause.confirmation?.phase === phase) await cause.confirmation.done;
+    // A live stack runs alone, so it must not wait for the repetitions of another phase.
+    if (cause.confirmation !== undefined)
+      return ok({ record: cause.draft ?? this.#reportedLike(sighting), moves: sighting.trial });
 
-    const known = this.#causes.reportedLike(sighting);
+    const known = this.#reportedLike(sighting);
     if (known !== undefined && this.#explains(known.failure, sighting)) {
-      this.#withdrawDraft(cause, duplicateText(known));
+      this.#withdrawDraft(cause, known);
       return ok({ record: known, moves: sighting.trial });
     }
     if (this.#list.hasEnough && cause.draft === undefined) return ok({ record: known, moves: null });
@@ -122,32 +128,34 @@ export class Findings {
     /** The other failures that the repetitions show. */
     const others: Sighting[] = [];
     this.confirming++;
-    const confirmation = this.#confirm(sighting, cause, others).finally(() => {
+    const done = this.#confirm(sighting, cause, others).finally(() => {
       cause.confirmation = undefined;
       cause.rival = undefined;
       this.confirming--;
     });
-    cause.confirmation = confirmation;
-    const resolution = await confirmation;
+    cause.confirmation = { phase, done };
+    const resolution = await done;
 
     for (const other of others) {
-      if (!resolution.ok) this.#withdrawDraft(this.#causes.of(other), rejectedText);
-      else if (this.#causes.of(other).draft !== undefined) await this.followUp(other);
+      if (!resolution.ok) this.#withdrawDraft(this.#causeOf(other));
+      else if (this.#causeOf(other).draft !== undefined) await this.followUp(other);
     }
     return resolution;
   }
 
   /** The draft has all moves of the stack, because nothing has shown yet that the suspected ones are enough. */
   #saveDraft(sighting: Sighting): void {
-    if (this.#causes.reportedLike(sighting) !== undefined || this.#list.hasEnough) return;
+    if (this.#reportedLike(sighting) !== undefined || this.#list.hasEnough) return;
     const failure = unconfirmed(sighting, sighting.history);
-    this.#causes.of(sighting).draft ??= this.#list.addDraft(failure, this.#options.phase, sighting.trial);
+    this.#causeOf(sighting).draft ??= this.#list.addDraft(failure, this.#options.phase, sighting.trial);
   }
 
-  #withdrawDraft(cause: Cause, reason: string): void {
+  /** Without a finding that has the same cause, the reason is that the failure needs no fault. */
+  #withdrawDraft(cause: Cause, known?: FindingRecord): void {
     const { draft } = cause;
     cause.draft = undefined;
-    if (draft !== undefined) this.#list.withdraw(draft, reason);
+    const reason = known ? `it has the same cause as ${known.finding.file}` : 'the same work fails without faults';
+    if (draft !== undefined) this.#list.withdraw(draft, reason, known);
   }
 
   /** Whether a sighting that looks like a known failure needs no repetition. */
@@ -165,14 +173,14 @@ export class Findings {
 
   async #confirm(sighting: Sighting, cause: Cause, others: Sighting[]): Promise<Result<Resolution, string>> {
     const { phase, repeat, replay } = this.#options;
-    const alike = this.#causes.reportedLike(sighting);
+    const alike = this.#reportedLike(sighting);
     const failure = await this.#mostReliable(sighting, cause, this.#repeaterFor(sighting, cause, others));
 
     const control = phase.shrinking.control?.(failure) ?? null;
     const controlled = control && (await repeat(control.trial, sighting, 'confirmation'));
     const failedStep = controlled?.result.steps.find(({ outcome }) => outcome === 'failed');
     if (control !== null && failedStep !== undefined) {
-      this.#withdrawDraft(cause, rejectedText);
+      this.#withdrawDraft(cause);
       return err(control.problem(failedStep.detail));
     }
 
@@ -193,12 +201,12 @@ export class Findings {
       hasTime,
       repeat: (trial, like) => {
         const { draft } = cause;
-        if (draft !== undefined && best !== undefined && draft.failure !== best) this.#list.improve(draft, best);
+        if (draft !== undefined && best !== undefined && draft.failure !== best) this.#list.improve(draft, best, phase);
         return repeat(trial, like, this.#priorityOf(sighting, cause));
       },
       onMeasured: (failure) => {
         const hasControl = phase.shrinking.control?.(failure) != null;
-        const mayBeWithdrawn = hasControl || this.#causes.reportedLike(failure) !== undefined;
+        const mayBeWithdrawn = hasControl || this.#reportedLike(failure) !== undefined;
         if (failure.isRepeated && !mayBeWithdrawn && isAsReliable(failure, best ?? failure)) best = failure;
       },
       onOther: (other) => {
@@ -211,7 +219,7 @@ export class Findings {
   #priorityOf(sighting: Sighting, { draft }: Cause): Priority {
     // After a stale read, the trials go on by a weaker guarantee, so they need not wait.
     if (sighting.history.length === 0 && sighting.symptom.stillHolds === undefined) return 'start-check';
-    const record = draft ?? this.#causes.reportedLike(sighting);
+    const record = draft ?? this.#reportedLike(sighting);
     return record === undefined || this.#list.isUndecided(record) ? 'confirmation' : 'improvement';
   }
 
@@ -232,21 +240,36 @@ export class Findings {
 
   /** Finishes the draft of `cause`, unless shrinking has shown that another finding stands for the failure. */
   #report(failure: Failure, cause: Cause, alike?: FindingRecord): FindingRecord | undefined {
-    const known = this.#causes.reportedLike(failure) ?? alike;
+    const { phase } = this.#options;
+    const known = this.#reportedLike(failure) ?? alike;
     if (known !== undefined && (this.#isReliable(known.failure) || !this.#isReliable(failure))) {
-      this.#withdrawDraft(cause, duplicateText(known));
+      this.#withdrawDraft(cause, known);
       return known;
+    }
+    // An unreliable finding may be about another bug, unless both are crashes with the same error.
+    if (known !== undefined && known === this.#causeOf(failure).reported && failure.symptom.error !== undefined) {
+      this.#withdrawDraft(cause, known);
+      return this.#list.finish(known, failure, phase);
     }
 
     const { draft } = cause;
     cause.draft = undefined;
     if (draft === undefined && this.#list.hasEnough) return known;
-    const record = draft ? this.#list.finish(draft, failure) : this.#list.addFinal(failure, this.#options.phase);
-    this.#causes.of(failure).reported = record;
+    const record = draft ? this.#list.finish(draft, failure, phase) : this.#list.addFinal(failure, phase);
+    this.#causeOf(failure).reported = record;
     return record;
+  }
+
+  #causeOf(failed: Sighting | Failure): Cause {
+    return this.#options.causes.of(failed, this.#options.phase);
+  }
+
+  #reportedLike(failed: Sighting | Failure): FindingRecord | undefined {
+    return this.#options.causes.reportedLike(failed, this.#options.phase);
   }
 }
 
-function duplicateText({ finding }: FindingRecord): string {
-  return `it has the same cause as ${finding.file}`;
+/** A trial with two findings keeps the verdict of the worse one, or of the first. */
+function hasWorseFailure({ outcome, symptom: other }: Entry, symptom: Symptom): boolean {
+  return outcome === 'failed' && other !== undefined && other !== symptom && bySeverity(other, symptom) <= 0;
 }

@@ -4,7 +4,7 @@ import { groupBy } from '../../base/group-by.ts';
 import type { Entry, Phase, Proposal } from './phase.ts';
 import type { TrialSelection } from './selection.ts';
 
-type Verdict = Pick<Entry, 'outcome' | 'detail'> &
+export type Verdict = Pick<Entry, 'outcome' | 'detail'> &
   Partial<Pick<Entry, 'evidence' | 'checks' | 'hasMissed' | 'symptom' | 'finding'>>;
 
 /** Something that a pass requires, with the trials of which one must be tried. */
@@ -91,8 +91,17 @@ export class TrialLedger {
     return added.filter(({ exclusion }) => exclusion === undefined);
   }
 
-  start(entry: Entry): void {
-    update(entry, { state: 'running' });
+  /** `trial` has the moves that will really run. */
+  start(entry: Entry, trial = entry.trial): void {
+    update(entry, { state: 'running', trial, symptom: undefined });
+  }
+
+  /** Adds a trial that takes up a failed one. If the same trial is already planned, that one gets its place. */
+  addRerun(proposal: Proposal): void {
+    const wordsOf = ({ trial }: Proposal) => this.#phase.wording.describe(trial).faults;
+    const twin = this.#entries.find((entry) => wordsOf(entry) === wordsOf(proposal));
+    if (twin === undefined) this.add([proposal]);
+    else if (twin.state === 'waiting' && proposal.priority !== undefined) update(twin, { priority: proposal.priority });
   }
 
   noteSurvival(entry: Entry): void {

@@ -14,6 +14,7 @@ import { type LiveStack, type Purpose, precedesFaults, type Ran, type Snapshot }
 import { isTried, TrialLedger } from './ledger.ts';
 import { nextStep, type SearchState, type Tier } from './live-scheduler.ts';
 import type { Entry, LivePhase, Performed } from './phase.ts';
+import { sightedSymptoms } from './sighted-symptoms.ts';
 import type { Symptom } from './symptom.ts';
 import { passedCounts } from './totals.ts';
 
@@ -73,7 +74,7 @@ export class LiveDriver implements Driver {
   #repeatInPlace: RepeatInPlace | null = null;
 
   constructor(phase: LivePhase, options: DriverOptions) {
-    const { lab, deadline, selection, list, violations } = options;
+    const { lab, deadline, selection, list, causes, violations } = options;
     this.phase = phase;
     this.#hasWatched = phase.watch === undefined;
     this.#options = options;
@@ -87,7 +88,7 @@ export class LiveDriver implements Driver {
         return ran?.result.outcome === 'inconclusive' && !this.#hasStarted(ran) ? null : ran;
       });
     const hasTime = () => deadline.leftForShrinkingMs() > 0;
-    this.#findings = new Findings({ phase, repeat, hasTime, ledger: this.ledger, list, violations });
+    this.#findings = new Findings({ phase, repeat, hasTime, ledger: this.ledger, list, causes, violations });
   }
 
   get problem(): string | null {
@@ -359,8 +360,12 @@ export class LiveDriver implements Driver {
     // A violation ends a stack before the checks for late damage, so it could hide a second bug in the earlier trials.
     this.ledger.putBack(current === null ? begun.slice(cleared) : begun);
     this.#begin('repeating a failure on a fresh stack');
-    const sighting = { trial: suspect?.trial ?? history, history, symptom, ran, isDelayed: current === null };
-    await this.#findings.followUp(sighting, suspect ?? begun.at(-1), begun);
+    const sighting = { trial: suspect?.trial ?? history, history, ran, isDelayed: current === null };
+    await Promise.all(
+      sightedSymptoms(ran.symptoms).map((sighted) =>
+        this.#findings.followUp({ ...sighting, symptom: sighted }, suspect ?? begun.at(-1), begun),
+      ),
+    );
   }
 
   /** Returns false if the stack has not passed although it has had no fault. Twice in a row, that ends the phase. */

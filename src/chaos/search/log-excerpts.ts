@@ -5,7 +5,7 @@ import { groupBy } from '../../base/group-by.ts';
 import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
 import type { ProcessOutput } from '../result/result.ts';
-import { crashErrorOf, crashFramesOf } from '../runner/logs/crash-error.ts';
+import { crashErrorOf, crashFramesOf, errorWord } from '../runner/logs/crash-error.ts';
 
 export interface FailedLog extends ProcessOutput {
   /** If `lines` continue after the verdict: the last lines before it. Empty if those are unknown. */
@@ -16,8 +16,6 @@ const processesMax = 3;
 const linesMax = 4;
 const framesMax = 5;
 const lineLengthMax = 300;
-const errorWord =
-  /error|exception|fatal|panic|fail|refused|reset|closed|lost|time.?out|timed out|unavailable|terminat/i;
 /** The frames and the boilerplate of stack traces. */
 const traceLine =
   /^(?:\s*[^\p{L}]*$|\s+(?:at|from|File|raise|throw) |\s+[\w$[\]()]+: .*[,{[]$|\t|Traceback |Node\.js v|node:|goroutine |During handling |The above exception |\(Background on )/u;
@@ -89,7 +87,8 @@ function isIndented(line: string): boolean {
   return /^\s/.test(line);
 }
 
-function shapeOf(line: string): string {
+/** Returns a text that is equal for lines that differ only in numbers and ids. */
+export function shapeOf(line: string): string {
   return line
     .replace(/clusterctl-[\w-]+/g, '')
     .replace(/[\w-]+/g, (word) => (/\d|^\w{32,}$/.test(word) ? '0' : word))

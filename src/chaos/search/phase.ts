@@ -53,7 +53,8 @@ export interface Entry<Move = unknown> extends Proposal<Move> {
   readonly wasSurvived?: true;
   /** Its fault had no effect in its last run. */
   readonly hasMissed?: boolean;
-  readonly symptom?: Symptom;
+  /** Of its worst failure. */
+  readonly symptom?: Symptom | undefined;
   readonly finding?: Finding | undefined;
 }
 
@@ -90,7 +91,10 @@ export interface Control<Move> {
 export interface Shrinking<Move> {
   /** Most of its trials fail always or never, so a finding that fails only sometimes does not stand for later ones. */
   readonly isDeterministic?: true;
-  /** Returns a key that is equal for failures that probably have one cause, then the keys of more general causes. */
+  /**
+   * Returns a key that is equal for failures that probably have one cause, then the keys of more general causes. A
+   * crash with an error has its own key, which `causes.ts` makes.
+   */
   causesOf(symptom: Symptom, trial: readonly Move[]): readonly [string, ...string[]];
   /**
    * Whether a failure may depend on the speed of the machine. Another trial with the same cause is then preferred, and
@@ -170,7 +174,11 @@ export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
   /** Returns the trial as this seed varies it, or null if its steps do not depend on a seed. */
   withSeed?(trial: readonly Move[], seed: number): readonly Move[] | null;
   /** Narrows the moves that may have caused the failure of a run. Null if it is the last trial that has begun. */
-  suspectsIn?(ran: Ran, batch: readonly Entry<Move>[]): Suspects<Move> | null;
+  suspectsIn?(ran: Ran, symptom: Symptom, batch: readonly Entry<Move>[]): Suspects<Move> | null;
+  /** Once a power failure has kept a process from starting: returns the moves with which a waiting trial runs. */
+  pastCrash?(entry: Entry<Move>): readonly Move[];
+  /** From then on: returns the trial that takes up a failed one, or null. `hasCrashed`: it has ended in such a crash. */
+  rerunOf?(failed: Entry<Move>, hasCrashed: boolean): Proposal<Move> | null;
   /** Whether it may start without idle CPU time although it is not essential. */
   mostlyWaits?(entry: Entry<Move>): boolean;
 }

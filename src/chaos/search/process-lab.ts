@@ -35,6 +35,7 @@ import { trialHeading } from '../scenario/search-heading.ts';
 import { isSlowToStop } from '../slow-stop.ts';
 import type { Deadline } from './deadline.ts';
 import type { Drive, Lab, OnCutOff, Purpose, Ran, Room, Script } from './lab.ts';
+import { shapeOf } from './log-excerpts.ts';
 import { Slots } from './slots.ts';
 import { consistencyOf, type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
@@ -81,6 +82,8 @@ export class ProcessLab implements Lab {
   readonly #options: LabOptions;
   readonly #deadline: Deadline;
   readonly #warnings = new Set<string>();
+  /** Those of the lines that the runs without faults have printed. */
+  readonly #usualShapes = new Set<string>();
   #runs = 0;
   #sweeps = 0;
 
@@ -122,7 +125,7 @@ export class ProcessLab implements Lab {
       ? this.#runInChild(stack, script, purpose)
       : this.#runHere(stack, script, drive));
     if (result === null) return null;
-    const symptoms = symptomsOf(result);
+    const symptoms = symptomsOf(result, this.#usualShapes);
     if (signal.aborted && result.outcome === 'inconclusive' && symptoms.length === 0) {
       onCutOff?.(result);
       return null;
@@ -132,6 +135,8 @@ export class ProcessLab implements Lab {
     this.slots.startupMs = this.#deadline.startupMs;
     const hasFailed = result.outcome === 'failed' || symptoms.length > 0;
     const logs = purpose === 'baseline' || hasFailed ? redactor.redact(logsIn(folder, result)) : [];
+    if (purpose === 'baseline' && !hasFailed)
+      for (const line of logs.flatMap(({ lines }) => lines)) this.#usualShapes.add(shapeOf(line));
     const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.length > 0;
     if (!isKept) rmSync(folder, { recursive: true });
     const consistency = script.consistency ?? subject.consistency ?? consistencyOf(subject.scenario);
@@ -151,6 +156,7 @@ export class ProcessLab implements Lab {
     const notices: string[] = [];
     let performed = script;
     const seen: ScenarioResult[] = [];
+    const usualShapes = this.#usualShapes;
     const ran = await runScenario({
       scenario: parsed.value,
       file,
@@ -165,7 +171,7 @@ export class ProcessLab implements Lab {
             failures.push(result);
           return {
             result,
-            symptoms: symptomsOf(result),
+            symptoms: symptomsOf(result, usualShapes),
             logs: redactor.redact(logsIn(folder, result)),
             evidence: folder,
           };

@@ -32,8 +32,8 @@ interface Searched {
 
 export function resultFieldsOf(searched: Searched): ResultFields {
   const { drivers, found, totals, deadline, shard, policy } = searched;
-  const trialResults = drivers.flatMap(trialResultsOf);
-  const all = found.map(({ finding }) => withOtherTrials(finding, trialResults));
+  const trialResults = drivers.flatMap((driver) => trialResultsOf(driver, found));
+  const all = found.map((record) => withOtherTrials(record, drivers));
   const findings = all.filter(({ isNote }) => !isNote);
   const notes = all.filter(({ isNote }) => isNote);
 
@@ -92,14 +92,17 @@ function extentOf({ entries, essentials }: Trials): Exploration['extent'] {
   };
 }
 
-function withOtherTrials(finding: Finding, trials: readonly TrialResult[]): Finding {
+function withOtherTrials({ finding, trials }: Readonly<FindingRecord>, drivers: readonly Driver[]): Finding {
+  const own = drivers.flatMap(({ phase, ledger }) =>
+    ledger.entries.flatMap((entry) => (trials.has(entry) ? phase.wording.describe(entry.trial).faults : [])),
+  );
   // A finding that has only one trial is that trial, whatever shrinking has made of its faults.
-  const own = trials.filter((trial) => trial.finding === finding.file);
-  const others = own.length < 2 ? [] : own.map(({ faults }) => faults).filter((faults) => faults !== finding.faults);
+  const others = own.length < 2 ? [] : own.filter((faults) => faults !== finding.faults);
   return others.length === 0 ? finding : { ...finding, otherTrials: [...new Set(others)] };
 }
 
-function trialResultsOf({ phase, ledger }: Driver): readonly TrialResult[] {
+/** `found` has the worst finding first. */
+function trialResultsOf({ phase, ledger }: Driver, found: Searched['found']): readonly TrialResult[] {
   const essential = new Set(ledger.essentials.flatMap(({ entries }) => entries.find(isTried) ?? entries[0] ?? []));
   return [...new Set([...essential, ...ledger.entries])].map((entry) => ({
     ...phase.wording.describe(entry.trial),
@@ -110,6 +113,6 @@ function trialResultsOf({ phase, ledger }: Driver): readonly TrialResult[] {
     evidence: entry.evidence,
     checks: entry.checks,
     ...(entry.symptom?.writes && { missing: [...new Set(entry.symptom.writes.missing.map(({ target }) => target))] }),
-    finding: entry.finding?.file ?? null,
+    finding: found.find(({ trials }) => trials.has(entry))?.finding.file ?? null,
   }));
 }

@@ -8,10 +8,12 @@ import { tryOr } from '../../base/try-or.ts';
 import { scenarioProblems } from '../runner/lint/lint.ts';
 import { folderOf } from '../runner/options/run-options.ts';
 import { readScenarioFile, type ScenarioFile } from '../scenario-file.ts';
+import { causeKeysOf } from './causes.ts';
 import type { Replay } from './finding-list.ts';
 import type { Script, WrittenStep } from './lab.ts';
 import type { Failure, Phase } from './phase.ts';
 import { type Additions, type Subject, scenarioText } from './subject.ts';
+import { isSameFailure } from './symptom.ts';
 
 type FindingScript = Script & Pick<Additions, 'mayRemain'>;
 type Contents = Readonly<Partial<Record<'steps' | 'setup', readonly WrittenStep[]>>>;
@@ -67,7 +69,9 @@ export class SavedFindings {
   /** Runs the scenarios with the same cause but other steps, because their bug may have been fixed since. */
   async replay(failure: Failure, phase: Phase, run: Replay): Promise<void> {
     const { actions, setup } = this.#subject.scenario;
-    for (const saved of this.#saved.filter((other) => hasComment(other, causeLine(failure, phase)))) {
+    // Releases up to 0.10.0 have written the key of the phase also for a crash.
+    const lines = [causeLine(failure, phase), idLine(phase.shrinking.causesOf(failure.symptom, failure.trial)[0])];
+    for (const saved of this.#saved.filter((other) => lines.some((line) => hasComment(other, line)))) {
       const script = {
         steps: saved.contents.steps?.slice(actions.length) ?? [],
         setup: saved.contents.setup?.slice(setup.length) ?? [],
@@ -78,7 +82,8 @@ export class SavedFindings {
       // The project may have changed since, as when a process has become a service.
       if ((await scenarioProblems(saved.scenario, saved.file, this.#subject.flags)).length > 0) continue;
       const ran = await run(script);
-      if (ran?.symptoms.some(({ key }) => key === failure.symptom.key)) this.#replayed.set(failure, saved.file);
+      if (ran?.symptoms.some((symptom) => isSameFailure(symptom, failure.symptom)))
+        this.#replayed.set(failure, saved.file);
     }
   }
 
@@ -97,9 +102,13 @@ export function checkLine({ check }: { readonly check: string }): string {
   return `Failed check: ${check}`;
 }
 
+export function causeLine(failure: Failure, phase: Phase): string {
+  return idLine(causeKeysOf(failure, phase)[0]);
+}
+
 /** A checksum, because the key of a cause may quote the application's output. */
-export function causeLine({ symptom, trial }: Failure, phase: Phase): string {
-  return `Cause id: ${crc32(phase.shrinking.causesOf(symptom, trial)[0]).toString(16)}`;
+function idLine(key: string): string {
+  return `Cause id: ${crc32(key).toString(16)}`;
 }
 
 function hasComment({ text }: Saved, line: string): boolean {

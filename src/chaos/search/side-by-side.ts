@@ -14,7 +14,7 @@ export type SideBySide =
   | { readonly type: 'independent' }
   /** The copies disturb each other, which explains the `failedChecks`. */
   | { readonly type: 'disturbed'; readonly text: string; readonly failedChecks: readonly string[] }
-  | { readonly type: 'fails-alone'; readonly ran: Ran; readonly symptom: Symptom }
+  | { readonly type: 'fails-alone'; readonly ran: Ran }
   /** A guarantee has broken or a process has crashed once, for an unknown reason. The search must not pass. */
   | { readonly type: 'unexplained'; readonly text: string };
 
@@ -46,8 +46,7 @@ export async function checkSideBySide(lab: Lab, limit: JobLimit, violations: Vio
   for (let run = 0; run < copies; run++) {
     const ran = await lab.run(script, 'repetition');
     if (ran === null) return unexplained(pair, violations, noTimeText);
-    const [symptom] = ran.symptoms;
-    if (symptom !== undefined) return { type: 'fails-alone', ran, symptom };
+    if (ran.symptoms.length > 0) return { type: 'fails-alone', ran };
     worksAlone &&= hasWorked(ran);
   }
   if (!worksAlone) return unexplained(pair, violations);

@@ -3,6 +3,7 @@
 import { raceTitles } from '../result/race.ts';
 import { type CheckResult, concernOf, type FaultPeriod, type ScenarioResult, spanOf } from '../result/result.ts';
 import { comparisonKey } from '../result/write-comparison.ts';
+import { shapeOf } from './log-excerpts.ts';
 
 /** In the order in which one tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
@@ -35,12 +36,20 @@ export interface Symptom
   readonly detail: string;
   /** The process that has crashed, if any. */
   readonly process?: string;
+  /** The words of a crash's error. They are equal for crashes with one cause. Absent if the output has no error. */
+  readonly error?: string;
+  /** The process has crashed while it started after a power failure. */
+  readonly isAfterPowerFailure?: true;
   /** The probe came back after the heal, but too late. */
   readonly isLate?: true;
 }
 
-/** Returns the symptoms, the likeliest cause of the others first. */
-export function symptomsOf({ checks, steps, topology, faults = [] }: ScenarioResult): readonly Symptom[] {
+/**
+ * Returns the symptoms, the likeliest cause of the others first. `usualShapes` has the `shapeOf` each line of the run
+ * without faults. Such a line is not the error of a crash.
+ */
+export function symptomsOf(result: ScenarioResult, usualShapes: ReadonlySet<string> = new Set()): readonly Symptom[] {
+  const { checks, steps, topology, faults = [] } = result;
   const recovery = { name: 'recovery', kind: 'recovery', subject: null, code: 'not-recovered' } as const;
   const waits = steps
     .filter(({ until }) => until === 'recovered')
@@ -48,7 +57,11 @@ export function symptomsOf({ checks, steps, topology, faults = [] }: ScenarioRes
   const names = new Set(topology?.processes.map(({ name }) => name));
   return [...checks, ...waits]
     .filter(({ outcome }) => outcome === 'failed')
-    .map((check) => symptomOf(check, names))
+    .map((check) => symptomOf(check, names, usualShapes))
+    .map(
+      (symptom): Symptom =>
+        followsPowerFailure(symptom, result) ? { ...symptom, isAfterPowerFailure: true } : symptom,
+    )
     .map(
       (symptom): Symptom =>
         isAtFileLimit(symptom, faults) ? { ...symptom, severity: 'file-limit', manner: 'file-limit' } : symptom,
@@ -70,9 +83,25 @@ function isAtFileLimit({ process, when }: Symptom, faults: readonly FaultPeriod[
   );
 }
 
+/** The process counts as starting for as long as the whole stack took to start. */
+function followsPowerFailure(
+  { process, when }: Symptom,
+  { faults = [], steps: [first], startMs }: ScenarioResult,
+): boolean {
+  if (process === undefined || when === undefined || first === undefined) return false;
+  return faults.some(
+    ({ command, fromMs, toMs }) =>
+      command.startsWith(`kill ${process} `) &&
+      command.includes(' --lose-unsynced') &&
+      fromMs <= when.toMs &&
+      when.toMs <= toMs + (first.startMs - startMs),
+  );
+}
+
 function symptomOf(
   result: Omit<CheckResult, 'coverage' | 'witness'> & Pick<Symptom, 'witness'>,
   processes: ReadonlySet<string>,
+  usualShapes: ReadonlySet<string>,
 ): Symptom {
   const {
     name: check,
@@ -111,7 +140,13 @@ function symptomOf(
     // Instances of an entry have the same bugs, and which member has a role changes from run to run.
     const entry = name.replace(/\.\d+$/, '');
     const says = `${entry} ${code === 'crash-loop' ? 'keeps crashing after' : 'crashes when'}`;
-    return { ...symptom('crash', entry, says, entry.replace(/\d+$/, '')), process: name };
+    const isRoutine = result.error === undefined || usualShapes.has(shapeOf(result.error));
+    const error = isRoutine ? '' : errorWordsOf(result.error, processes);
+    return {
+      ...symptom('crash', entry, says, entry.replace(/\d+$/, '')),
+      process: name,
+      ...(error !== '' && { error }),
+    };
   }
   if (race !== undefined)
     return { ...symptom('promise', check, `${raceTitles[race.code]} when`, `${check} ${race.targets[0]}`), race };
@@ -137,7 +172,18 @@ function symptomOf(
   return { ...symptom('outage', name, `${name} ${code === 'too-slow' ? 'is too slow' : 'fails'} when`, check), manner };
 }
 
-/** Returns the last words of a crash, without numbers, addresses and paths. They are equal for crashes with one cause. */
+/** Leaves out what differs between two crashes with one cause: numbers, ids, paths and the names of processes. */
+function errorWordsOf(error: string, processes: ReadonlySet<string>): string {
+  const words = shapeOf(error.replace(/[^\s'"(:=]*\/[^\s'",:)]+/g, '')).match(/\p{L}[\p{L}_-]*/gu) ?? [];
+  return words.filter((word) => !processes.has(word)).join(' ');
+}
+
+/** Whether two runs have failed in the same way. Crashes must also have the same error. */
+export function isSameFailure(a: Symptom, b: Symptom): boolean {
+  return a.key === b.key && (a.error === undefined || b.error === undefined || a.error === b.error);
+}
+
+/** Returns the last words of a crash, without numbers, addresses and paths. They stand in for an `error`. */
 export function crashWords({ detail }: Symptom): readonly string[] {
   const words = detail.split(/\s+/).filter((word) => /^[\p{L}-]+[:,.]?$/u.test(word));
   return words.slice(-errorWords);

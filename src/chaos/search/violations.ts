@@ -7,6 +7,7 @@
  */
 import type { Purpose, Ran } from './lab.ts';
 import type { Finding } from './result.ts';
+import { sightedSymptoms } from './sighted-symptoms.ts';
 import type { Symptom } from './symptom.ts';
 
 type Findings = readonly Pick<Finding, 'check' | 'isNote'>[];
@@ -24,7 +25,7 @@ export class Violations {
     if (ran.symptoms.length > 0) this.#failedRuns.set(ran, purpose);
   }
 
-  /** The caller promises that the result of the search shows the first symptom of this run. */
+  /** The caller promises that the result of the search shows the `sightedSymptoms` of this run. */
   markReported(ran: Ran): void {
     this.#reportedRuns.add(ran);
   }
@@ -37,7 +38,7 @@ export class Violations {
 
   /** Describes the failed checks that nothing else reports, each once. Any of them prevents a pass. */
   unreported(findings: Findings): readonly string[] {
-    const reported = [...this.#reportedRuns].flatMap(({ symptoms }) => symptoms.slice(0, 1));
+    const reported = [...this.#reportedRuns].flatMap(({ symptoms }) => sightedSymptoms(symptoms));
     const repeatsReported = ({ symptoms }: Ran) =>
       symptoms.some(({ key, check }) => reported.some((other) => other.key === key || other.check === check));
     const runs = [...this.#failedRuns]
@@ -52,7 +53,7 @@ export class Violations {
 
   /**
    * Describes the safety checks that have failed only beside another check, such as a lost write beside a stale read.
-   * A finding names only the first symptom of its run.
+   * The checks of one history get only one finding.
    */
   secondary(findings: Findings): readonly string[] {
     const later = violationsOf([...this.#failedRuns.keys()]).filter(({ ran, symptom }) => symptom !== ran.symptoms[0]);

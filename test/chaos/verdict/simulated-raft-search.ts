@@ -18,6 +18,7 @@ import { Violations } from '../../../src/chaos/search/violations.ts';
 import { roundsFor } from '../../../src/chaos/search/write.ts';
 import { readSequences } from '../../../src/chaos/sequence-files.ts';
 import type { ClusterTraits } from '../../../src/supervisor/config/clusters.ts';
+import type { Participant } from '../../../src/supervisor/participant.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { call, scenarioOf } from '../phases/faults/shop.ts';
 import { membersOf } from '../runner/clusters/fake-cluster.ts';
@@ -50,11 +51,20 @@ interface Options {
   readonly jobs?: number;
   readonly traits?: Partial<ClusterTraits>;
   readonly saved?: DriverOptions['saved'];
+  /** The members have data folders, so the sequences restart them by power failures. */
+  readonly hasData?: boolean;
+}
+
+function withData(member: Participant): Participant {
+  const data = { path: member.name, realPath: `/${member.name}`, isInStateDir: true };
+  return { ...member, process: { runtime: 'linux', dependsOn: [], data } };
 }
 
 export async function simulateRaftSearch(defect: Defect, options: Options = {}) {
   const { forMs = 300_000, startsBroken = false, failedRunMs = 0, earlier = [], surveyed, jobs = 1, saved } = options;
-  const participants = membersOf('kv', ['a', 'b', 'c'], options.traits);
+  const participants = membersOf('kv', ['a', 'b', 'c'], options.traits).map((member) =>
+    options.hasData ? withData(member) : member,
+  );
   const topology = { participants, tasks: [], calls: [call('a', 'b')], processes: [] };
   const scenario = scenarioOf('load: { workload: register, client: x }');
   const clock = new ManualClock({ startMs: 1 });
@@ -77,7 +87,8 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
       toMs: startMs + (at + 2) * stepMs,
     }));
     const faults = timed.flatMap(({ step, ...span }) => {
-      const command = step['sequence'] ? 'sequence' : step['fault'];
+      const losesPower = JSON.stringify(step).includes('--lose-unsynced');
+      const command = step['sequence'] ? (losesPower ? 'kill a --lose-unsynced' : 'sequence') : step['fault'];
       return typeof command === 'string' ? { ...span, command, type: command.split(' ')[0] ?? '', text: '' } : [];
     });
     const number = runs.push({ purpose, faults: faults.map(({ command }) => command).join(), startMs, script });
@@ -92,7 +103,9 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
     await pause(durationMs, deadline.signalFor(purpose), clock);
     const hasFailed = checks.length > 0 && clock.monotonicMs() >= startMs + stepsMs;
     const steps = timed.flatMap(({ step, toMs }) =>
-      step['wait'] === 'recovered' ? { until: 'recovered', outcome: 'passed', endMs: toMs } : [],
+      step['wait'] === 'recovered'
+        ? { until: 'recovered', outcome: 'passed', startMs: startMs + stepMs, endMs: toMs }
+        : [],
     );
     if (deadline.signalFor(purpose).aborted && !hasFailed) {
       onCutOff?.({ steps: steps.filter(({ endMs }) => endMs <= clock.monotonicMs()) } as unknown as ScenarioResult);
@@ -100,7 +113,16 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
     }
     const outcome = checks.length > 0 ? 'failed' : 'passed';
     const measured = options.measuresTimeouts && { electionTimeoutMs: 300 + 10 * number };
-    const result = { outcome, steps, checks, faults, topology, durationMs, ...measured } as unknown as ScenarioResult;
+    const result = {
+      outcome,
+      steps,
+      checks,
+      faults,
+      topology,
+      startMs,
+      durationMs,
+      ...measured,
+    } as unknown as ScenarioResult;
     const ran = { result, symptoms: symptomsOf(result), consistency, logs: [], evidence: null };
     violations.record(ran, purpose);
     return ran;

@@ -9,6 +9,7 @@ import type { BatchPhase, Limits, Proposal, Queue, Shrinking, Suspects, Wording 
 import { learnedText } from '../../search/result.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import type { Shard, Terms } from '../../search/selection.ts';
+import type { Symptom } from '../../search/symptom.ts';
 import { holdOf, idleRunMs, judgesInTheEnd } from '../../search/timing.ts';
 import { testedClusters } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
@@ -32,6 +33,7 @@ import { type EssentialTrial, faultsIn, type Move, sequencesIn, singleFault, typ
 import { operationsOf } from './operations.ts';
 import { comesEarly, type Place, placeOf, rankOf } from './order.ts';
 import { scaledPerSecond } from './pace.ts';
+import { isRerun, rerunOf, withPlainKills } from './plain-kills.ts';
 import { combinationOf, planOf } from './plan.ts';
 import { faultShrinking } from './shrinking.ts';
 import { lostDependency, rolesOf } from './singles.ts';
@@ -283,9 +285,9 @@ export class FaultPhase implements BatchPhase<Move> {
     const { random } = this.#options;
     const timeOf = (some: readonly FaultEntry[]) => expectedMs(some.flatMap(({ trial }) => trial));
     const improvised = entries.filter((entry) => placeOf(entry) === 'improvised');
-    const failed = entries.flatMap(({ outcome, trial }) => (outcome === 'failed' ? sequencesIn(trial) : []));
+    const failed = entries.filter(endsSequence).flatMap(({ trial }) => sequencesIn(trial));
     const open = entries
-      .flatMap((entry) => (improvised.includes(entry) ? [] : sequencesIn(entry.trial)))
+      .flatMap((entry) => (improvised.includes(entry) || isRerun(entry) ? [] : sequencesIn(entry.trial)))
       .filter(({ file }) => !failed.some((other) => other.file === file));
     const repeated = improvised.filter(isElectionSequence);
     const sequence = open[repeated.length % open.length];
@@ -323,7 +325,7 @@ export class FaultPhase implements BatchPhase<Move> {
   }
 
   unrunSequences(waiting: readonly FaultEntry[]): readonly FaultEntry[] {
-    return waiting.filter(({ trial, outcome }) => isPlainSequence(trial) && outcome === 'not-tried');
+    return waiting.filter((entry) => isPlainSequence(entry.trial) && entry.outcome === 'not-tried' && !isRerun(entry));
   }
 
   withSeed(trial: Trial, seed: number): Trial | null {
@@ -332,14 +334,21 @@ export class FaultPhase implements BatchPhase<Move> {
   }
 
   /** An operation is tried alone first, because the earlier ones have passed. */
-  suspectsIn(ran: Ran, batch: readonly FaultEntry[]): Suspects<Move> | null {
+  suspectsIn(ran: Ran, symptom: Symptom, batch: readonly FaultEntry[]): Suspects<Move> | null {
     const [entry] = batch;
     if (entry === undefined || !isOperations(entry.trial)) return null;
-    const history = entry.trial.slice(
-      0,
-      Math.max(1, injectedIn({ ran, trial: entry.trial, symptom: ran.symptoms[0] }).length),
-    );
+    const history = entry.trial.slice(0, Math.max(1, injectedIn({ ran, trial: entry.trial, symptom }).length));
     return { trial: history.slice(-1), history };
+  }
+
+  /** The trial of an earlier finding keeps its steps, because it is to show whether that scenario still fails. */
+  pastCrash(entry: FaultEntry): Trial {
+    return placeOf(entry) === undefined ? entry.trial : withPlainKills(entry.trial);
+  }
+
+  rerunOf(failed: FaultEntry, hasCrashed: boolean): Proposal<Move> | null {
+    const rerun = hasCrashed ? rerunOf(failed) : null;
+    return rerun && this.#withPriority(rerun);
   }
 
   mostlyWaits(entry: FaultEntry): boolean {
@@ -349,9 +358,17 @@ export class FaultPhase implements BatchPhase<Move> {
   }
 
   /** A fault gets no more trials if it has failed by itself, or has had no effect. A failed sequence is not varied. */
-  supersedes({ kind, outcome, detail, hasMissed, symptom, trial: [fault] }: FaultEntry, trial: Trial): string | null {
+  supersedes(done: FaultEntry, trial: Trial): string | null {
+    const {
+      kind,
+      outcome,
+      detail,
+      hasMissed,
+      symptom,
+      trial: [fault],
+    } = done;
     const { holdMs } = this.#batching;
-    if (fault?.type === 'sequence' && outcome === 'failed' && symptom?.stillHolds === undefined) {
+    if (fault?.type === 'sequence' && endsSequence(done) && symptom?.stillHolds === undefined) {
       const isVariation = sequencesIn(trial).some((other) => other.file === fault.file && isVaried(other));
       return isVariation ? `the ${fault.words} has failed` : null;
     }
@@ -391,6 +408,11 @@ export class FaultPhase implements BatchPhase<Move> {
       ...(sequence?.seed !== undefined && { seed: sequence.seed }),
     };
   }
+}
+
+/** After a crash that a power failure has caused, a sequence goes on with plain kills. */
+function endsSequence({ outcome, symptom }: FaultEntry): boolean {
+  return outcome === 'failed' && symptom?.isAfterPowerFailure !== true;
 }
 
 function isPlainSequence(trial: Trial): boolean {

@@ -60,6 +60,8 @@ interface RaftMove {
   readonly restartsMembers: boolean;
   /** Whether an application may show late harm after it. */
   readonly isCalled: boolean;
+  /** Its power failures have been replaced, because a member does not start after one. */
+  readonly hasPlainKills?: true;
   /** Absent unless each member's copy is read after it. */
   readonly ending?: Ending | undefined;
   /** Returns how long the cluster takes to replace its leader. Must not change once a storm has begun. */

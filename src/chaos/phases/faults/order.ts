@@ -12,6 +12,7 @@ const order = [
   'storm',
   'sequence for a declared feature',
   'election sequence',
+  'rerun with plain kills',
   // Single faults: each kind once, which includes the loss of each dependency
   'first fault of its kind',
   // From here on, a search of such a Raft shares its time with the power failures that are not essential.
@@ -20,6 +21,7 @@ const order = [
   'essential for a called cluster',
   'election sequence on a called cluster',
   'storm on a called cluster',
+  'late rerun with plain kills',
   // The other single faults
   'fault on the path of the probes',
   'fault off that path',

@@ -154,8 +154,9 @@ function joined(trial: Trial, field: 'words' | 'says', textOf: (fault: SingleFau
   const separatorAt = (at: number) => (at === 0 ? '' : hides(trial, at - 1) ? ', meanwhile ' : ', then ');
   const textAt = (move: Move, at: number) => {
     if (move.type === 'fault') return textOf(move, at);
-    const isVariation = field === 'words' && move.type === 'sequence' && isVaried(move);
-    return isVariation ? `${move.words}, variation ${move.seed}` : move[field];
+    if (field === 'says') return move.says;
+    const variation = move.type === 'sequence' && isVaried(move) ? `, variation ${move.seed}` : '';
+    return `${move.words}${variation}${move.hasPlainKills ? ', with plain kills' : ''}`;
   };
   return trial.map((move, at) => separatorAt(at) + textAt(move, at)).join('');
 }

@@ -10,6 +10,7 @@ import type { Aim } from './choices.ts';
 import { failureText } from './failure-text.ts';
 import { injectedIn } from './injected.ts';
 import { type Move, sequencesIn, type Trial } from './move.ts';
+import { isRerun } from './plain-kills.ts';
 import { sequenceVerbs } from './sequence-steps.ts';
 import { isOperations, trialSentence, trialWords, unrolled } from './trial.ts';
 import { isVaried } from './variations.ts';
@@ -48,11 +49,14 @@ const nouns = [
   'election sequence',
   'variation',
   'storm',
+  'rerun',
   'combination',
 ] as const;
 type Noun = (typeof nouns)[number];
 
-function nounOf({ kind, trial }: FaultEntry): Noun {
+function nounOf(entry: FaultEntry): Noun {
+  const { kind, trial } = entry;
+  if (isRerun(entry)) return 'rerun';
   if (kind !== 'sequence') return kind === 'single' ? 'single fault' : 'pair';
   if (isOperations(trial)) return 'trial of routine operations';
   const [move] = trial;

@@ -95,6 +95,10 @@ export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scena
   };
 }
 
+export function withLoss(trial: Trial, loss: Loss): Trial {
+  return trial.map((cut) => ({ ...cut, loss }));
+}
+
 function restartOf({ after, process }: Cut): readonly string[] {
   return after === undefined ? [] : [`${after} ${shellWord(process)}`];
 }

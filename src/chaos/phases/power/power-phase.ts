@@ -6,7 +6,7 @@ import type { Ran, Script } from '../../search/lab.ts';
 import type { BatchPhase, Entry, Limits, Proposal, Queue, Wording } from '../../search/phase.ts';
 import type { Terms } from '../../search/selection.ts';
 import type { Trial } from './cut.ts';
-import { type Cut, commandsOf, killWords, type Loss, leniencyOf, scriptOf } from './cut.ts';
+import { type Cut, commandsOf, killWords, type Loss, leniencyOf, scriptOf, withLoss } from './cut.ts';
 import { withFirstWrites } from './first-writes.ts';
 import { cutsOf, snapshotCutsOf } from './points.ts';
 import { powerShrinking } from './shrinking.ts';
@@ -130,11 +130,21 @@ export class PowerPhase implements BatchPhase<Cut> {
     return trial.reduce((sum, { amid }) => sum + (amid === undefined ? cutMs : 2 * cutMs), 0);
   }
 
-  /** Like calls get no more trials after a failure. A failure with --strict says nothing about the other losses. */
+  /** The crash that every loss causes may hide a bug at this call that needs no loss. */
+  rerunOf({ trial, rank }: Entry<Cut>): Proposal<Cut> | null {
+    if (trial.every(({ loss }) => loss === 'none')) return null;
+    return { trial: withLoss(trial, 'none'), kind: 'power', rank, priority: 'early' };
+  }
+
+  /**
+   * Like calls get no more trials after a failure. A failure with --strict says nothing about the other losses, and a
+   * failure with any loss says nothing about a plain kill.
+   */
   supersedes({ outcome, trial: [failed] }: Entry<Cut>, trial: Trial): string | null {
     if (outcome !== 'failed' || failed === undefined) return null;
     const keyOf = ({ process, aim }: Cut) => JSON.stringify([process, aim?.during, aim?.call, aim?.file]);
-    const isAlike = (cut: Cut) => keyOf(cut) === keyOf(failed) && (failed.loss !== 'strict' || cut.loss === 'strict');
+    const isCovered = ({ loss }: Cut) => loss === failed.loss || (failed.loss !== 'strict' && loss !== 'none');
+    const isAlike = (cut: Cut) => keyOf(cut) === keyOf(failed) && isCovered(cut);
     // A new file with a torn header can break a recovery in another way than an empty one.
     const tearsNewFile = ({ aim, after, loss }: Cut) =>
       (aim?.during === 'recovery' || after === 'kill') && loss === 'keep-later' && failed.loss !== loss;

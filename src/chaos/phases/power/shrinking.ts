@@ -2,8 +2,8 @@
 
 import type { Shrinking } from '../../search/phase.ts';
 import { crashWords, type Symptom } from '../../search/symptom.ts';
-import type { Cut, Loss, Trial } from './cut.ts';
-import { leniencyOf } from './cut.ts';
+import type { Cut, Trial } from './cut.ts';
+import { leniencyOf, withLoss } from './cut.ts';
 
 export const powerShrinking: Shrinking<Cut> = {
   isDeterministic: true,
@@ -16,8 +16,8 @@ export const powerShrinking: Shrinking<Cut> = {
   },
 
   plainer(trial: Trial): readonly Trial[] {
-    const withLoss = (loss: Loss) => trial.map((cut) => ({ ...cut, loss }));
     if (trial.every(({ loss }) => loss === 'none')) return [];
-    return trial.every(({ loss }) => loss === 'all') ? [withLoss('none')] : [withLoss('none'), withLoss('all')];
+    const plain = withLoss(trial, 'none');
+    return trial.every(({ loss }) => loss === 'all') ? [plain] : [plain, withLoss(trial, 'all')];
   },
 };

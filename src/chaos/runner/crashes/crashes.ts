@@ -18,7 +18,7 @@ import { type CheckReport, moment, type Span } from '../../result/result.ts';
 import type { FaultRecord, FaultTimeline } from '../faults/timeline.ts';
 import { watcherReportingCrash } from '../logs/crash-error.ts';
 import type { LogFiles } from '../logs/log-files.ts';
-import { gistSourceLines } from '../logs/log-tail.ts';
+import { exitErrorOf, gistSourceLines } from '../logs/log-tail.ts';
 import { pollUntil } from '../waits.ts';
 import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
 import { endsWithRemovalPanic, isUnlisted, removalPanicWarning } from './removal-panic.ts';
@@ -39,6 +39,8 @@ export interface Crash {
   readonly restarts: boolean;
   /** Its last lines of output. */
   readonly words: string;
+  /** The part of them that says why it has exited, if any. */
+  readonly error?: string | undefined;
   /** The member at the time of the crash, if that was the panic of `removal-panic.ts`. */
   readonly panicked?: Member | undefined;
 }
@@ -174,7 +176,7 @@ export class Crashes {
       restarts: false,
     };
     // The log file may receive this block after this listener.
-    this.#crashes.push(setImmediate().then(() => this.#noted({ ...crash, words: this.#logs.lastWords(name) })));
+    this.#crashes.push(setImmediate().then(() => this.#noted({ ...crash, ...this.#lastOutput(name, null) })));
   }
 
   /** Resolves to a check for each process that has crashed so far. Later exits belong to the end of the run. */
@@ -271,11 +273,16 @@ export class Crashes {
       startedMs: startedAt?.getTime() ?? atMs,
       atMs,
       restarts,
-      words: this.#logs.lastWords(name),
+      ...this.#lastOutput(name, exit.signal),
       ...(member && endsWithRemovalPanic(this.#logs.lastLines?.(name, gistSourceLines) ?? []) && { panicked: member }),
       ...(process === this.#run.application && { application: spec.command }),
     };
     return this.#noted(crash);
+  }
+
+  #lastOutput(name: string, signal: Exit['signal']): Pick<Crash, 'words' | 'error'> {
+    const lines = this.#logs.lastLines?.(name, gistSourceLines) ?? [];
+    return { words: this.#logs.lastWords(name), error: exitErrorOf(lines, signal) };
   }
 
   /** Decides a crash early if it can. A removal that explains a panic may show only later, so `checks` decides that. */
@@ -333,7 +340,7 @@ export function crashChecks(
     const fatal = own.find(({ restarts }) => !restarts);
     const count = own.filter(({ restarts }) => restarts).length;
     const restarted = `was restarted ${count === 1 ? 'once' : `${count} times`}`;
-    const { application, exit, watcher, words, isMember, atMs } = fatal ?? last;
+    const { application, exit, watcher, words, error, isMember, atMs } = fatal ?? last;
     const mayBeTask = exit.code === 0 && application === undefined && !isMember;
     const hint = mayBeTask ? ' (a task needs ready: finished in clusterctl.yaml)' : '';
     const ending = watcher === undefined ? describeExit(exit) : `crashed under ${watcher}`;
@@ -343,7 +350,8 @@ export function crashChecks(
         : `${count === 0 ? '' : `${restarted}, and then `}${ending} before the end${hint}`;
     const detail = `${application ?? name} ${what}${words === '' ? '' : `: ${words}`}`;
     const kind = application === undefined ? 'process' : 'application';
-    const report = { kind, subject: name, detail, when: moment(fromUnixMs(atMs, clock)) } as const;
+    const when = moment(fromUnixMs(atMs, clock));
+    const report = { kind, subject: name, detail, when, ...(error !== undefined && { error }) } as const;
     if (fatal !== undefined) return { ...report, outcome: 'failed', code: 'crashed' };
     const restarts = {
       what: 'restarts',

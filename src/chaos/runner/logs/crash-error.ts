@@ -12,6 +12,9 @@ const nativeFrame = /\[0x[\da-f]+\]$|^\s*#\d+ +0x[\da-f]+ /;
 /** Two frames of one trace have at most this many lines between them: a function, or source code with carets. */
 const frameGapMax = 2;
 
+export const errorWord =
+  /error|exception|fatal|panic|fail|refused|reset|closed|lost|time.?out|timed out|unavailable|terminat/i;
+
 /** Recognizes the stack traces of Node, Go, Rust, Python, Ruby, .NET and the JVM. */
 export function crashErrorOf(lines: readonly string[]): string | undefined {
   const nearEnd = (pattern: RegExp) =>

@@ -3,7 +3,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { abridged } from '../../../base/shortened.ts';
-import { crashErrorOf, crashFramesOf } from './crash-error.ts';
+import { crashErrorOf, crashFramesOf, errorWord } from './crash-error.ts';
 
 /** The most that is read from the end of a log, regardless of its size. */
 const tailBytesMax = 256 * 1024;
@@ -40,6 +40,17 @@ export function gistOf(lines: readonly string[]): string {
       ? lines.slice(-gistLines)
       : lines.filter((_, at) => (at >= first - 1 && at < first + gistLines) || at === lines.length - 1);
   return chosen.join('\n').trim().replaceAll('\n', ' / ');
+}
+
+/**
+ * Returns the part of the gist that says why a process has exited: the error of its trace, or else the last line that
+ * names an error, or else the last line. Undefined if it has printed nothing, or if a signal has left it no time to.
+ */
+export function exitErrorOf(lines: readonly string[], signal: string | null): string | undefined {
+  if (crashErrorOf(lines) !== undefined || crashFramesOf(lines).length > 0) return gistOf(lines);
+  if (signal !== null && signal !== 'SIGABRT') return undefined;
+  const last = lines.slice(-gistLines).filter((line) => line.trim() !== '');
+  return last.findLast((line) => errorWord.test(line)) ?? last.at(-1);
 }
 
 /** Splits output into lines, without newlines and colours. */
