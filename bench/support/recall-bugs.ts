@@ -20,7 +20,6 @@ export interface RecallBug {
 
 const harmless: Readonly<Record<string, string>> = {
   'vote-before-save': 'the candidate still leads only after its own vote is saved',
-  'pre-vote-is-vote': 'the overwritten vote helps only a member that has stopped being a candidate in that term',
   'half-commits': 'among four voters, the two that commit and the three that elect always overlap',
 };
 

@@ -255,6 +255,11 @@ const table = {
     meaning: 'files, keys or zombie processes may be left',
     remedy: 'remove what the message names; in a container, use `docker run --init`',
   },
+  'unmatched-role': {
+    level: 'hint',
+    meaning: 'a declared cluster has had no leader for 5 s, and no pattern of a role matches what its members respond',
+    remedy: 'let [the pattern](clusters.md) match a whole line; ignore this if the members were still campaigning',
+  },
   'no-effect-yet': {
     level: 'hint',
     meaning: 'a fault has shown no effect when its call returns',

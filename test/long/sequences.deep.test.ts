@@ -35,9 +35,10 @@ it('cut-off-removals gets both removals past the check of connections, so that R
   expect(lines.filter((line) => line.includes('ignoring conf change'))).not.toEqual([]);
 });
 
+// The violation of the second bug may be a single operation, whose story has no election.
 it.concurrent.for([
   ['vote-forgotten-at-restart', 'second-vote', /voted for \S+ in term (\d+), \S+ restarted, \S+ led term \1 too/],
-  ['commits-earlier-terms', 'figure-8', /the sequence figure-8 runs.*(?:voted for|became the leader)/s],
+  ['commits-earlier-terms', 'figure-8', /the check "[a-z ]+" fails when the sequence figure-8 runs/],
 ] as const)('searches and finds %s, with a scenario that fails again', async ([bug, name, story], test) => {
   const file = `cluster: { members: 3, etcd: member/shims, recovery: etcd }\nexplore: { only: [${name}] }`;
   const { folder, chaos } = chaosProject(test, { 's.yaml': file });

@@ -58,8 +58,10 @@ export function failureStory(result: ScenarioResult, check?: string): FailureSto
   if (cause === undefined) return null;
 
   const when = cause.when ?? spanOf(cause.witness);
-  // After a crash, the crash is the cause, and the operations of another check show the damage.
-  const witness = [cause, ...failed].find((one) => one.witness.length > 0)?.witness ?? [];
+  // After a crash, the operations of another check show the damage. A search gives those a finding of their own.
+  const witness =
+    (check === undefined || cause.kind !== 'process' ? [cause, ...failed] : []).find((one) => one.witness.length > 0)
+      ?.witness ?? [];
   const operations = witness.length === 0 ? [] : operationLines(witness, result);
   const members = cause.witness.length === 0 ? memberLines(result, when) : [];
   const room = Math.max(1, Math.min(diskLinesMax, evidenceLinesMax - operations.length - members.length));

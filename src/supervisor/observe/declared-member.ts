@@ -25,6 +25,8 @@ const unknownRole: ReportedRole = { role: null, term: null, problem: null };
 export class DeclaredMember implements MemberSource {
   readonly links = new Map();
   readonly membership: Membership;
+  /** From its last response, if no pattern has matched that. See `ReportedRole`. */
+  unmatched: string | undefined;
   readonly #name: string;
   readonly #listener: DeclaredListener;
   readonly #readLines: ReturnType<typeof lineReader> | null;
@@ -133,6 +135,7 @@ export class DeclaredMember implements MemberSource {
       if (signal.aborted) return;
       const reading = answer.ok ? read(answer.value) : answer;
       failures = reading.ok ? 0 : failures + 1;
+      this.unmatched = reading.ok ? reading.value.unmatched : undefined;
       if (reading.ok) {
         this.#note(reading.value, this.#facts.hasCommit && indexAskedMs);
         this.#sample(askedMs, reading.value);

@@ -249,6 +249,15 @@ export class Observer {
     return this.observation();
   }
 
+  /** Returns the last responses that no pattern of a role has matched, by the members of this declared cluster. */
+  unmatchedResponses(cluster: string): ReadonlyMap<string, string> {
+    const responses = new Map<string, string>();
+    for (const [name, member] of this.#members)
+      if (member instanceof DeclaredMember && member.membership.cluster === cluster && member.unmatched !== undefined)
+        responses.set(name, member.unmatched);
+    return responses;
+  }
+
   /** Resolves to the facts of these members after `refreshRoles`, with the current role and term of an etcd that logs none. */
   async reportsOf(names: readonly string[], timeoutMs: number): Promise<ReadonlyMap<string, MemberFacts>> {
     const etcds = this.#runningEtcds().filter(({ name, reportsItself }) => names.includes(name) && !reportsItself);

@@ -17,6 +17,8 @@ export interface ReportedRole {
   readonly commit?: number | null;
   /** What is missing from the response, or null. */
   readonly problem: string | null;
+  /** Present if no pattern matches the response: its line in which a pattern matches only a part, or else all of it. */
+  readonly unmatched?: string;
 }
 
 const roles = ['leader', 'candidate', 'follower'] as const;
@@ -25,6 +27,8 @@ const roles = ['leader', 'candidate', 'follower'] as const;
 const termMs = 200;
 /** A time limit starts a thread, which delays the report of a role on a busy machine. So few lines go without one. */
 const fewLines = 4;
+/** So many lines of an unmatched response are searched for one that a pattern nearly matches. */
+const nearLinesMax = 50;
 
 /** The role in a log line. Fails if a pattern times out. */
 type Reading = Result<ReportedRole, string>;
@@ -43,13 +47,16 @@ export function answerReader(
   patterns: RolePatterns,
 ): (answer: string) => Reading {
   const match = matcher(patterns, (pattern) => `^(?:${pattern})$`);
+  const matchPart = lineReader(patterns);
   const roleIn = (text: string): Reading => {
-    const found = match(text.split('\n').map((line) => line.trim()));
+    const lines = text.split('\n').map((line) => line.trim());
+    const found = match(lines);
     const [first] = roles.flatMap((role) => found.filter((match) => !match.ok || match.value.role === role));
     if (first !== undefined) return first;
     if (text === '') return ok(noRole(`${path ?? 'the answer'} is empty`));
-    if (patterns.follower === null) return ok({ role: 'follower', term: null, problem: null });
-    return ok(noRole(`no pattern matches ${quoted(text)}`));
+    const unmatched = lines.slice(0, nearLinesMax).find((line) => matchPart([line]).length > 0) ?? text;
+    if (patterns.follower === null) return ok({ role: 'follower', term: null, problem: null, unmatched });
+    return ok({ ...noRole(`no pattern matches ${quoted(text)}`), unmatched });
   };
   if (path === null) return (answer) => roleIn(answer.trim());
   return (answer) => {

@@ -26,15 +26,22 @@ function correct(): Program {
   };
 }
 
+/** The steps of a run. `programs` counts the client programs. */
+type Steps = (run: WorkloadRun, programs: { readonly started: number; readonly running: number }) => Promise<void>;
+
 /** Resolves to the checks that have not passed. */
-async function perform(program: Program, settleWithinMs = 300): Promise<readonly string[]> {
+async function perform(program: Program, settleWithinMs = 300, steps?: Steps): Promise<readonly string[]> {
   let isLate = false;
+  const programs = { started: 0, running: 0 };
   const nodes = ['n1', 'n2'].map((name) => ({
     name,
     connect() {
       const [input, output] = [new PassThrough(), new PassThrough()];
       createInterface(input).on('line', (line) => output.write(program(JSON.parse(line), name, isLate)));
-      return new LineConnection({ input, output, ended: new Promise(() => {}), kill: async () => {} });
+      programs.started++;
+      programs.running++;
+      const kill = async () => void programs.running--;
+      return new LineConnection({ input, output, ended: new Promise(() => {}), kill });
     },
   }));
   const plan: WorkloadPlan = {
@@ -56,12 +63,30 @@ async function perform(program: Program, settleWithinMs = 300): Promise<readonly
   try {
     await run.start();
     isLate = true;
+    await steps?.(run, programs);
     await run.finish();
   } finally {
     await run.close();
   }
+  expect(programs.running).toBe(0);
   return objectionsTo(parsed(readFileSync(history, 'utf8')));
 }
+
+it('the reads of a sequence go through client programs that are already running', async () => {
+  const objections = await perform(correct(), 300, async (run, programs) => {
+    const sequence = new AbortController();
+    await run.prepareReads(sequence.signal);
+    const { started } = programs;
+    for (let round = 0; round < 2; round++) {
+      const reads = [run.sendReads('n2', 'last', sequence.signal), run.sendReads('n2', 'last', sequence.signal)];
+      expect([run.readerStartMs('n1'), run.readerStartMs('n2') > 0]).toEqual([0, true]);
+      expect(await Promise.all(reads)).toMatchObject([{ acknowledged: 1 }, { acknowledged: 1 }]);
+    }
+    expect(programs.started).toBe(started);
+    sequence.abort();
+  });
+  expect(objections).toEqual([]);
+});
 
 /** Returns a correct program, except where `change` returns another output. */
 function except(change: (...given: Parameters<Program>) => string | false): Program {

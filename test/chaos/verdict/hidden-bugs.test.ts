@@ -1,7 +1,10 @@
 /** One bug of a simulated Raft must not hide another. */
 import { describe, expect, it } from 'vitest';
 import { PowerPhase } from '../../../src/chaos/phases/power/power-phase.ts';
-import { type CheckReport, moment } from '../../../src/chaos/result/result.ts';
+import { type CheckReport, moment, type ScenarioResult } from '../../../src/chaos/result/result.ts';
+import { judge } from '../../../src/chaos/runner/judge.ts';
+import { shapeOf } from '../../../src/chaos/search/log-excerpts.ts';
+import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { membersOf } from '../runner/clusters/fake-cluster.ts';
 import { type Defect, simulateRaftSearch } from './simulated-raft-search.ts';
@@ -113,6 +116,13 @@ describe('crashes', () => {
       failing(secondVote, crash(`Caused by: java.io.IOException${exit}`)),
     );
     expect((await simulateRaftSearch(defect)).findings).toHaveLength(2);
+  });
+
+  it('have no error if their last line is one that the run without faults has printed', () => {
+    const checks = [judge(crash('listening on 7001'))];
+    const result = { checks, steps: [] } as unknown as ScenarioResult; // the other fields do not count
+    expect(symptomsOf(result)[0]?.error).toBe('listening on');
+    expect(symptomsOf(result, new Set([shapeOf('listening on 3000')]))[0]?.error).toBeUndefined();
   });
 
   it('of one trial count as repeated, although their errors vary', async () => {

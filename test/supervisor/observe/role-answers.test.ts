@@ -83,3 +83,12 @@ describe('a role request', () => {
     expect(await ask('http', `${url}/404`, { path: 'role' })).toBe(`failed: ${url}/404 answers 404`);
   });
 });
+
+it.each([
+  ['Version: 3.9\nMode: leader\nNodes: 5', 'Mode: leader'],
+  ['master', 'master'],
+  ['leader', undefined],
+])('of the response %j, the unmatched part is %j', (response, unmatched) => {
+  const reading = answerReader({ path: null, termPath: null }, patterns)(response);
+  expect(reading.ok && reading.value.unmatched).toBe(unmatched);
+});

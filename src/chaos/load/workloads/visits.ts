@@ -13,6 +13,7 @@ import {
 } from '../chosen-writes.ts';
 import { attemptText, Client, type ClientContext } from './client.ts';
 import type { Placement } from './placement.ts';
+import { Readers, readersPerNode } from './readers.ts';
 import type { Traffic } from './traffic/traffic.ts';
 
 const retryMs = 100;
@@ -23,6 +24,7 @@ const sequenceReadMs = 40;
 const burstClientsMax = 128;
 
 export class Visits {
+  readonly readers = new Readers();
   readonly #placements: readonly Placement[];
   readonly #traffic: Traffic;
   readonly #context: ClientContext;
@@ -52,28 +54,38 @@ export class Visits {
   askMany(
     node: string,
     count: number,
-    options: Omit<WriteOptions, 'isAlone'>,
+    options: Omit<WriteOptions, 'isAlone'> & { readonly isRead?: true },
     requestOf: () => Request,
   ): Promise<Written> | null {
-    const { isBurst, signal } = options;
+    const { isBurst, isRead, signal } = options;
     const { workload, client: kind } = this.#context.plan;
     if (workload === 'lock' || !this.#placements.some((place) => place.node.name === node)) return null;
     const stopped = AbortSignal.any([signal, this.#stopped]);
     // Each client of a program is a process.
     const clients = isBurst && kind.type === 'http' ? burstClientsMax : sequentialClients;
-    return shareWrites(count, clients, { ...options, signal: stopped }, async (use) =>
-      this.#visit(
-        node,
-        async (client) => {
-          await use(async () => {
-            const attempt = await client.ask(requestOf(), 'steps', chosenWriteTimeoutMs);
-            return attempt.outcome === 'ok' ? ok(undefined) : err(attemptText(attempt));
-          });
-          return ok('');
-        },
-        stopped,
-      ),
-    );
+    return shareWrites(count, clients, { ...options, signal: stopped }, async (use) => {
+      const askAll = async (client: Client) => {
+        await use(async () => {
+          const attempt = await client.ask(requestOf(), 'steps', chosenWriteTimeoutMs);
+          return attempt.outcome === 'ok' ? ok(undefined) : err(attemptText(attempt));
+        });
+        return ok('');
+      };
+      const lent = isRead ? this.readers.lend(node, stopped, askAll) : null;
+      return lent === null ? this.#visit(node, askAll, stopped) : this.#tracked(lent);
+    });
+  }
+
+  /** Resolves when client programs are running at every node. They serve the reads of `askMany` until `signal` aborts. */
+  async prepareReads(key: string, signal: AbortSignal): Promise<void> {
+    if (this.#context.plan.client.type === 'http') return;
+    const stopped = AbortSignal.any([signal, this.#stopped]);
+    const startAt = (node: string) => {
+      const started = deferred();
+      const keep = (client: Client) => this.readers.keep(client, key, stopped, started.resolve).then(() => ok(''));
+      return Promise.race([started.promise, this.#visit(node, keep, stopped)]);
+    };
+    await Promise.all(this.#nodes.flatMap((node) => Array.from({ length: readersPerNode }, () => startAt(node))));
   }
 
   /** Reads until the node responds. Resolves after the first attempt, and at once if the workload has no reads. */
@@ -95,7 +107,7 @@ export class Visits {
   keepReading(keyOf: () => string, signal: AbortSignal, isInSequence: boolean): void {
     const stopped = AbortSignal.any([signal, this.#stopped]);
     const pauseMs = isInSequence ? sequenceReadMs : electionReadMs;
-    for (const node of new Set(this.#placements.map((place) => place.node.name)))
+    for (const node of this.#nodes)
       void this.#visit(node, async (client) => {
         while (!stopped.aborted) {
           await client.ask({ type: 'read', key: keyOf() }, 'steps');
@@ -110,7 +122,10 @@ export class Visits {
     await Promise.all(this.#running);
   }
 
-  /** The promise never rejects: the planned clients report a history that cannot be written. */
+  get #nodes(): readonly string[] {
+    return [...new Set(this.#placements.map((place) => place.node.name))];
+  }
+
   #visit(
     name: string,
     use: (client: Client) => Promise<Result<string, string>>,
@@ -120,8 +135,12 @@ export class Visits {
     if (place === undefined) return null;
     if (this.#stopped.aborted) return Promise.resolve(err('the load has ended'));
     const client = new Client(place.node, place.side, { ...this.#context, signal });
-    const visit: Promise<Result<string, string>> = use(client)
-      .finally(() => client.close())
+    return this.#tracked(use(client).finally(() => client.close()));
+  }
+
+  /** The promise never rejects: the planned clients report a history that cannot be written. */
+  #tracked(requests: Promise<Result<string, string>>): Promise<Result<string, string>> {
+    const visit: Promise<Result<string, string>> = requests
       .catch((error: unknown) => err(messageOf(error)))
       .finally(() => this.#running.delete(visit));
     this.#running.add(visit);

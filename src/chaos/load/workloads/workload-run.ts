@@ -175,7 +175,17 @@ export class WorkloadRun {
   sendReads(node: string, which: ReadKeys, signal: AbortSignal): Promise<Written> | null {
     const keys = which === 'last' ? [this.#writtenKey] : [...this.#ledger.usedKeys];
     const next = () => ({ type: 'read', key: keys.pop() ?? firstKey }) as const;
-    return this.#visits.askMany(node, keys.length, { isBurst: false, signal }, next);
+    return this.#visits.askMany(node, keys.length, { isBurst: false, signal, isRead: true }, next);
+  }
+
+  /** See `Visits.prepareReads`. */
+  prepareReads(signal: AbortSignal): Promise<void> {
+    return this.#visits.prepareReads(this.#writtenKey, signal);
+  }
+
+  /** Returns how long the next read at this node will wait for its client program to start. */
+  readerStartMs(node: string): number {
+    return this.#visits.readers.startMsAt(node);
   }
 
   /** The planned clients begin no operation until `signal` aborts. */

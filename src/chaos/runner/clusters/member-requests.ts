@@ -14,6 +14,10 @@ import { pause } from '../waits.ts';
 export interface MemberClient {
   sendWrites(member: string, count: number, options: WriteOptions): Promise<Written> | null;
   sendReads(member: string, keys: ReadKeys, signal: AbortSignal): Promise<Written> | null;
+  /** Starts client programs for the reads until `signal` aborts. Resolves when they are running. */
+  prepareReads?(signal: AbortSignal): Promise<void>;
+  /** Returns how long the next read at this member will wait for its client program to start. */
+  readerStartMs?(member: string): number;
   /** The load's own clients begin no operation until `signal` aborts. */
   restUntil(signal: AbortSignal): void;
 }
@@ -77,6 +81,11 @@ export class MemberRequests {
     this.#client.restUntil(this.signal);
   }
 
+  /** Lets the reads until `end` be sent without delay. */
+  async prepareReads(): Promise<void> {
+    await this.#client.prepareReads?.(this.signal);
+  }
+
   /** Abandons the requests that still wait for a response, and lets the load go on. */
   async end(): Promise<void> {
     this.#open.abort();
@@ -106,9 +115,10 @@ export class MemberRequests {
     do {
       const member = await this.#roles.memberOf(to);
       if (member !== undefined) {
+        const startMs = withinMs === null ? (this.#client.readerStartMs?.(member) ?? 0) : 0;
         const sent = this.#client.sendReads(member, keys, this.signal);
         if (sent === null) return err(`the load cannot read at ${member}`);
-        const read = await this.#until(sent, endMs);
+        const read = await this.#until(sent, endMs + startMs);
         if (read?.error === null) return ok({ detail: `${member} served ${keys === 'all' ? 'all keys' : 'a read'}` });
         // A refusal is as correct as silence.
         if (withinMs === null) return ok({ detail: `${member} has not served a read` });

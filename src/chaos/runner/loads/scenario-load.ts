@@ -121,6 +121,14 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
     return this.#load?.sendReads?.(member, keys, signal) ?? null;
   }
 
+  async prepareReads(signal: AbortSignal): Promise<void> {
+    await this.#load?.prepareReads?.(signal);
+  }
+
+  readerStartMs(member: string): number {
+    return this.#load?.readerStartMs?.(member) ?? 0;
+  }
+
   restUntil(signal: AbortSignal): void {
     this.#load?.restUntil?.(signal);
   }

@@ -82,6 +82,8 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     sendWrites: (member, count, options) =>
       hasStarted ? (workload?.sendWrites(member, count, options) ?? null) : null,
     sendReads: (member, keys, signal) => (hasStarted ? (workload?.sendReads(member, keys, signal) ?? null) : null),
+    prepareReads: async (signal) => (hasStarted ? workload?.prepareReads(signal) : undefined),
+    readerStartMs: (member) => workload?.readerStartMs(member) ?? 0,
     restUntil: (signal) => workload?.restUntil(signal),
     writeAt: (member) => (hasStarted ? (workload?.writeAt(member) ?? null) : null),
     readAt: async (member, { key }) => workload?.readAt(member, key),

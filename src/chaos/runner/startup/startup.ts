@@ -18,6 +18,7 @@ import { runOptionsOf } from '../options/run-options.ts';
 import type { ScenarioRequest } from '../request.ts';
 import { pollUntil } from '../waits.ts';
 import { enableAuth } from './auth.ts';
+import { unmatchedGraceMs, unmatchedRolesText } from './unmatched-roles.ts';
 
 interface Setup {
   run(steps: readonly Step[]): Promise<void>;
@@ -231,10 +232,19 @@ export class Startup {
       if (away === undefined) return leaderProblem(withClusters(now));
       return `${away.name} is not ready at ${away.member?.clientUrl}: ${away.member?.clientError ?? leaderless}`;
     };
-    const led = await this.#context.until(readyWithinMs, problemOf);
+    const hint = this.#context.clock.after(Math.min(unmatchedGraceMs, readyWithinMs / 2), () => this.#hintAtPatterns());
+    const led = await this.#context.until(readyWithinMs, problemOf).finally(() => hint.cancel());
     if (!led.ok)
       this.unled = campaigns.get(observer.observation().clusters?.find(({ leader }) => leader === null)?.name ?? '');
     return led.ok ? led : err(`${led.error} (cluster.readyWithin sets the limit)`);
+  }
+
+  #hintAtPatterns(): void {
+    const { observer } = this.#run;
+    for (const { name, leader } of observer.observation().clusters ?? []) {
+      const text = leader === null ? unmatchedRolesText(name, observer.unmatchedResponses(name)) : null;
+      if (text !== null) this.#context.qualify('unmatched-role', `${name} has no leader yet, and ${text}`);
+    }
   }
 
   async #startApplication(): Promise<CheckReport | null> {

@@ -62,8 +62,10 @@ async function tryAll(task: Extract<Task, { type: 'sequence' }>, tools: Sequence
   for (let number = 1; number <= task.tries && !context.interrupted.aborted; number++) {
     const electionMs = await prepare(tools, triedMs);
     if (!electionMs.ok) return err({ ...electionMs.error, detail: `not reached: ${electionMs.error.detail}` });
+    const steps = task.stepsAt(electionMs.value);
+    if (steps.some(sendsTimedRead)) await members.requests.prepareReads();
     triedMs = context.clock.monotonicMs();
-    const miss = await tools.carryOut(task.stepsAt(electionMs.value), number);
+    const miss = await tools.carryOut(steps, number);
     const isFutile = task.needsStepDown && miss?.isUndeposed && (await leadsOn(tools, electionMs.value));
     if (context.interrupted.aborted) break;
 
@@ -81,6 +83,12 @@ async function tryAll(task: Extract<Task, { type: 'sequence' }>, tools: Sequence
       });
   }
   return err({ detail: `not reached in ${counted(task.tries, 'try', 'tries')}: ${problem}` });
+}
+
+/** Whether the step has a read after which the sequence goes on without a response. */
+function sendsTimedRead({ task }: PlannedStep): boolean {
+  if (task.type === 'list' || task.type === 'parallel') return task.steps.some(sendsTimedRead);
+  return task.type === 'reads' && task.withinMs === null;
 }
 
 /**
@@ -157,11 +165,24 @@ async function rest({ context, members }: SequenceTools, electionMs: number): Pr
   await pause(restTime * electionMs, context.interrupted, context.clock);
 }
 
+/** An unplanned election may have begun since the members have caught up. */
+async function untilLed(members: SequenceTools['members']): Promise<Result<{ leader: string; term: number }, string>> {
+  let reign = { leader: '', term: 0 };
+  const led = await members.until(failoverTimeoutMs, async (standings) => {
+    const leader = newestLeader(standings);
+    if (leader === undefined) return { text: 'nobody leads, so the election timeout is unknown', isFinal: false };
+    reign = { leader, term: standings.get(leader)?.term ?? 0 };
+    return null;
+  });
+  return led.ok ? ok(reign) : led;
+}
+
 /** Cuts the leader off from its peers until another member leads. */
 async function measureFailover({ context, members, progress }: SequenceTools): Promise<Result<FailoverSample, string>> {
   const { faults, observer } = context.run;
-  const before = await members.standings();
-  const leader = newestLeader(before);
+  const reign = await untilLed(members);
+  if (!reign.ok) return reign;
+  const { leader, term } = reign.value;
   const others = members.members.filter((name) => name !== leader);
   const links = others.flatMap((from, at) => others.slice(at + 1).map((to) => ({ from, to, bothWays: true })));
   const cut = await faults.execute({
@@ -178,7 +199,7 @@ async function measureFailover({ context, members, progress }: SequenceTools): P
   const untilReplaced = async () => {
     const replacing = members.until(failoverTimeoutMs, async (standings) => {
       const successor = newestLeader(standings) ?? '';
-      terms = (standings.get(successor)?.term ?? 0) - (before.get(leader ?? '')?.term ?? 0);
+      terms = (standings.get(successor)?.term ?? 0) - term;
       tookMs = context.clock.monotonicMs() - startMs;
       return others.includes(successor)
         ? null

@@ -41,6 +41,8 @@ interface Behaviour {
   readonly busy?: readonly string[];
   /** What each check of progress in turn finds. */
   readonly examined?: Examined[];
+  /** Nobody leads at first, and `a` is elected after this time. */
+  readonly leaderlessMs?: number;
   /** When the run is interrupted. */
   readonly interruptedMs?: number;
   /** What each link has carried before. */
@@ -57,7 +59,8 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
   const cluster = new FakeCluster();
   const { clock } = cluster;
   const startMs = clock.now();
-  cluster.elect('a');
+  if (behaviour.leaderlessMs === undefined) cluster.elect('a');
+  else clock.after(behaviour.leaderlessMs, () => cluster.elect('a'));
   const log: string[] = [];
   const results = [...victories];
   const recoveryWaits: number[] = [];
@@ -123,6 +126,9 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
     async sendReads(member) {
       receive(member);
       return { acknowledged: 0, error: acknowledges ? null : 'status 421' };
+    },
+    async prepareReads() {
+      log.push('start the readers');
     },
     restUntil() {},
   };
@@ -207,6 +213,19 @@ it('measures the election timeout, waits once for the workload, and heals in the
   ]);
   expect([said, unpassed]).toEqual([['a costs $5'], []]);
   expect(results.flatMap(({ observed }) => observed ?? [])).toEqual(['b led term 2', 'c has voted']);
+});
+
+it('waits for the end of an unplanned election before it cuts the leader off', async () => {
+  const { log, unpassed } = await play(elect, { victories: [true], leaderlessMs: 700 });
+  expect([log[1], unpassed]).toEqual(['partition --only b=c', []]);
+});
+
+it.each([
+  ['{ repeat: 2, do: [{ reads: last }] }', true],
+  ['{ reads: last, until: served }', false],
+])('before its first step, a sequence with %s starts the client programs for its reads: %s', async (reads, starts) => {
+  const { log } = await play(`{ fault: pause c }, ${reads}`, { electionTimeoutMs: 400 });
+  expect(log.slice(1, 2)).toEqual([starts ? 'start the readers' : 'pause c']);
 });
 
 it('does not make all waits five times as long after one slow failover', async () => {
