@@ -20,7 +20,7 @@ import type { Ran } from './search/lab.ts';
 import { breaksGuarantee, learn, protectData, runInTurn } from './search/learn.ts';
 import type { Phase } from './search/phase.ts';
 import { ProcessLab } from './search/process-lab.ts';
-import { gapsOf, reachOf, reachPassBlockers, sharedServers, unusedServices } from './search/reach.ts';
+import { gapsOf, reachBlockers, reachOf, sharedServers, unusedServices } from './search/reach.ts';
 import { detailLines, updateLines } from './search/report.ts';
 import { type Exploration, learnedText, qualifierFields } from './search/result.ts';
 import { SavedFindings } from './search/saved-findings.ts';
@@ -118,7 +118,7 @@ async function runEngine(search: Search): Promise<Exploration> {
   const verdict = engine.verdict(
     [
       ...start.qualifiers,
-      ...qualifiersOf('not-covered', reachPassBlockers(topology, explore)),
+      ...reachBlockers(topology, explore),
       ...qualifiersOf('out-of-reach', gapsOf(topology, explore)),
     ],
     request.policy,

@@ -1,6 +1,7 @@
 /** Follows who calls whom in all runs of a search, and says what its faults do not reach. Pure. */
 
 import { listed } from '../../base/english.ts';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import type { UndeclaredAddress } from '../../supervisor/observe/model.ts';
 import { commandCaller, groupOf, whyNoLinkFaults } from '../../supervisor/participant.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
@@ -124,14 +125,14 @@ export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readon
   return lines.length === 0 ? gaps : [...gaps, lines.join('\n')];
 }
 
-/** Says in a clause which gaps prevent a pass. */
-export function reachPassBlockers(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
+/** Returns a blocker that names the servers and links which a pass requires, but no fault reaches. */
+export function reachBlockers(topology: ReportedTopology, explore: ExplorePlan): readonly Qualifier[] {
   const missed = [
     ...missedServers(topology, explore).map((address) => `${address} (undeclared)`),
     ...uncalledServices(topology, explore).map((name) => `${name} (never called)`),
     ...uncutClusters(topology, explore).map((name) => `the links of ${name} (real addresses)`),
   ];
-  return missed.length === 0 ? [] : [`no faults on ${listed(missed, 'and')}`];
+  return missed.length === 0 ? [] : [qualifier('not-covered', `no faults on ${listed(missed, 'and')}`)];
 }
 
 /** A search of nothing but the calls of atomic actions can pass although they do not use every service. */

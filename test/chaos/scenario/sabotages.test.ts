@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
-import { blameMachine } from '../../../src/chaos/runner/context/stalls.ts';
+import { excuseMissedProgress } from '../../../src/chaos/runner/context/missed-progress.ts';
+import { FaultTimeline } from '../../../src/chaos/runner/faults/timeline.ts';
 import { stateForms, unmetState } from '../../../src/chaos/scenario/member-state.ts';
 import { milestones, pastSnapshot } from '../../../src/chaos/scenario/scenario.ts';
 import { scenarioSchema } from '../../../src/chaos/scenario/schema.ts';
@@ -53,7 +54,13 @@ it('every test that a sabotage names exists', () => {
 });
 
 it('a stall or the default timeout satisfies no sabotage', () => {
-  const { detail } = blameMachine({ outcome: 'failed', detail: 'not reached: no answer within 2 s' }, 2_000);
+  const stalled = { stalls: { explain: () => true, within: () => 2_000 }, faults: { timeline: new FaultTimeline() } };
+  const missed = {
+    outcome: 'failed',
+    detail: 'not reached: no answer within 2 s',
+    when: { fromMs: 0, toMs: 1 },
+  } as const;
+  const { detail } = excuseMissedProgress(missed, stalled);
   expect(Object.entries(sabotages).filter(([, row]) => 'reason' in row && row.reason.test(detail))).toEqual([]);
 });
 

@@ -1,11 +1,5 @@
 import { expect, it } from 'vitest';
-import {
-  gapsOf,
-  missedServers,
-  reachPassBlockers,
-  sharedServers,
-  withLaterRun,
-} from '../../../src/chaos/search/reach.ts';
+import { gapsOf, missedServers, reachBlockers, sharedServers, withLaterRun } from '../../../src/chaos/search/reach.ts';
 import { liveProcess } from '../../support/participants.ts';
 import { call, scenarioOf, shop } from '../phases/faults/shop.ts';
 
@@ -35,7 +29,7 @@ it.each([
 ])('with except: [%s], a service without calls has the pass blockers %j', (except, blockers) => {
   const participants = [...known.participants, { ...liveProcess('mail'), isService: true as const }];
   const plan = scenarioOf(`explore: { except: [${except}] }`).explore;
-  expect(reachPassBlockers({ ...known, participants }, plan)).toEqual(blockers);
+  expect(reachBlockers({ ...known, participants }, plan).map(({ text }) => text)).toEqual(blockers);
 });
 
 it('learns a link from a later run, but not a fail-over to another member', () => {

@@ -1,7 +1,7 @@
 /** What a search does with a declared cluster in a run without the tap. */
 import { expect, it } from 'vitest';
 import { choicesOf } from '../../../src/chaos/phases/faults/choices.ts';
-import { gapsOf, reachPassBlockers } from '../../../src/chaos/search/reach.ts';
+import { gapsOf, reachBlockers } from '../../../src/chaos/search/reach.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { membersOf } from '../runner/clusters/fake-cluster.ts';
 import { simulateRaftSearch } from '../verdict/simulated-raft-search.ts';
@@ -19,7 +19,7 @@ it('members with real addresses get kills, pauses and restarts, but no cuts', ()
 it('the printed except line keeps the existing patterns, and allows a pass', () => {
   const line = gapsOf(topology, exploreOf('explore: { except: [pause] }')).join('\n').split('\n').at(-1) ?? '';
   expect(line).toBe('explore: { except: ["pause", "partition kv"] }');
-  expect(reachPassBlockers(topology, exploreOf(line))).toEqual([]);
+  expect(reachBlockers(topology, exploreOf(line))).toEqual([]);
 });
 
 it.each([
@@ -29,7 +29,7 @@ it.each([
   ['{ except: [partition] }', true],
   ['{ only: [kill] }', true],
 ])('with real addresses and explore: %s, a search can pass: %s', (explore, canPass) => {
-  expect(reachPassBlockers(topology, exploreOf(`explore: ${explore}`)).length === 0).toBe(canPass);
+  expect(reachBlockers(topology, exploreOf(`explore: ${explore}`)).length === 0).toBe(canPass);
 });
 
 it('one run without progress under an unverified cut makes the search inconclusive', async () => {

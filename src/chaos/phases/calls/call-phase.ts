@@ -1,7 +1,7 @@
 /** The phase of a search that fails each call of one action in turn. Pure. */
 
 import type { Clock } from '../../../base/ports.ts';
-import { qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import { qualifier, qualifiersOf, textsOf } from '../../../base/qualifier.ts';
 import type { Bypass } from '../../../faults/links/bypasses.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
 import { delayMaxMs, formatMs } from '../../../faults/model/words.ts';
@@ -96,7 +96,7 @@ export class CallPhase implements LivePhase<CallMove> {
     const profile = await (this.#hasLateWrites ? stack.lateProfile(this.#action) : stack.profile(this.#action));
     const scope = stack.atomicCheck(this.#action)?.scope;
     // A later stack that has nothing to compare would pass every trial.
-    if (scope?.problem || scope?.passBlockers.length) this.#scope = scope;
+    if (scope?.problem || scope?.qualifiers.some(({ level }) => level === 'blocker')) this.#scope = scope;
     if (!profile.ok || stack.hasEnded || this.#plan !== null) return [];
     this.#plan = new SweepPlan(stack.participants, this.#options.scenario.explore.holdMs, this.#options.spared);
     this.#firstProposals = await this.#propose(stack, profile.value, 0);
@@ -241,9 +241,8 @@ export class CallPhase implements LivePhase<CallMove> {
     const unseen = [...this.#unseen.values()];
     const subject = `${actionPhrase(this.#action)}${this.#hasWatched ? '' : ' without its late calls'}`;
     if (this.#scope?.problem) unseen.push(`atomic cannot judge ${subject}: ${this.#scope.problem}`);
-    unseen.push(
-      ...(this.#scope?.passBlockers ?? []).map((text) => `${actionPhrase(this.#action)} cannot pass: ${text}`),
-    );
+    for (const text of textsOf(this.#scope?.qualifiers ?? [], 'not-covered'))
+      unseen.push(`${actionPhrase(this.#action)} cannot pass: ${text}`);
     if (!this.#hasWatched || this.sequence !== null) return unseen;
     return [
       ...unseen,
@@ -254,7 +253,10 @@ export class CallPhase implements LivePhase<CallMove> {
   #caveats(): readonly string[] {
     const prefix = this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : '';
     const { holdMs } = this.#options.scenario.explore;
-    const limits = [...(this.#scope?.limits ?? []), ...new Set(this.#reviews.flatMap((review) => review.limits))];
+    const limits = [
+      ...textsOf(this.#scope?.qualifiers ?? [], 'caveat'),
+      ...new Set(this.#reviews.flatMap((review) => review.limits)),
+    ];
     for (const { what, remedy } of this.#scope === undefined ? [] : (this.#options.files ?? []))
       if (!limits.some((limit) => limit.includes(what))) limits.push(`unchecked: ${what}: ${remedy}`);
     if (holdMs !== null && holdMs > delayMaxMs)

@@ -2,6 +2,7 @@
 
 import { counted, listed } from '../../../base/english.ts';
 import { groupBy } from '../../../base/group-by.ts';
+import { textsOf } from '../../../base/qualifier.ts';
 import { abridged } from '../../../base/shortened.ts';
 import type { CallEffect } from '../../../faults/model/call.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
@@ -64,7 +65,7 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
           ? []
           : [`  left out, because only one execution made them: ${callNames(irregular.map(({ call }) => call))}`]),
         ...gaps,
-        ...(scope?.problem ? scope.limits.map((limit) => `  ${limit}`) : []),
+        ...(scope?.problem ? textsOf(scope.qualifiers, 'caveat').map((limit) => `  ${limit}`) : []),
       ];
     },
 

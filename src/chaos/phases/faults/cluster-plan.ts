@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../../base/group-by.ts';
 import type { Random } from '../../../base/ports.ts';
-import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { err } from '../../../base/result.ts';
 import { typicalFailoverMs } from '../../../faults/elections/election-time.ts';
 import { formatMs } from '../../../faults/model/words.ts';
@@ -29,12 +29,11 @@ export class ClusterPlan {
   readonly #exclusionsOf: ExclusionsOf;
   readonly #random: Random;
   readonly #sequences: readonly SequenceFile[];
-  readonly #sequenceGaps: string[] = [];
-  readonly #sequenceCaveats: string[] = [];
+  readonly #ofSequences: Qualifier[] = [];
   /** The sentences about steps that did less than they say, one for each consequence. */
   readonly #shortfalls = new Map<string, string>();
   /** By cluster. */
-  readonly #gaps = new Map<string, readonly string[]>();
+  readonly #ofTrials = new Map<string, readonly Qualifier[]>();
   readonly #failoversMs = new Map<string, readonly number[]>();
   readonly #rafts = new Map<string, TestedCluster>();
   /** Sequences steer only one Raft. */
@@ -45,7 +44,7 @@ export class ClusterPlan {
   /** The clusters whose leader has changed in any run. */
   readonly #failedOver = new Set<string>();
   /** By cluster: why its replication is not cut. */
-  readonly #replicationGaps = new Map<string, string>();
+  readonly #ofReplication = new Map<string, Qualifier>();
 
   constructor(scenario: Scenario, exclusionsOf: ExclusionsOf, random: Random, sequences: readonly SequenceFile[] = []) {
     this.#random = random;
@@ -65,8 +64,13 @@ export class ClusterPlan {
       const { name, isCalled } = cluster;
       const faults = clusterFaults(cluster, choices, exclusions);
       const ofStops = await this.#exclusionsOf(faults.filter((fault) => !choices.includes(fault)));
-      const { trials, gaps } = clusterTrials(this.#scenario, cluster, faults, new Map([...exclusions, ...ofStops]));
-      this.#gaps.set(name, gaps);
+      const { trials, qualifiers } = clusterTrials(
+        this.#scenario,
+        cluster,
+        faults,
+        new Map([...exclusions, ...ofStops]),
+      );
+      this.#ofTrials.set(name, qualifiers);
       if (isRaft(cluster.members)) this.#rafts.set(name, cluster);
       const rank = rankOf(isCalled ? 'essential for a called cluster' : 'essential for a cluster');
       for (const { essential, fault } of trials.filter((trial) => this.#isNew(trial.essential)))
@@ -96,13 +100,11 @@ export class ClusterPlan {
     const [exclusion] = (await this.#exclusionsOf(replicationParts(cluster, topology))).values();
     const fault = exclusion === undefined ? replicationTrial(cluster, topology, this.#scenario) : err(exclusion);
     if (!fault.ok) {
-      this.#replicationGaps.set(
-        name,
-        `the writes that a failover of ${name} may lose are not looked for: ${fault.error}`,
-      );
+      const text = `the writes that a failover of ${name} may lose are not looked for: ${fault.error}`;
+      this.#ofReplication.set(name, qualifier('untested', text));
       return [];
     }
-    this.#replicationGaps.delete(name);
+    this.#ofReplication.delete(name);
     this.#proposed.add(essential);
     return [{ trial: [fault.value], kind: 'single', rank, essential, shardKey: `cluster ${name}` }];
   }
@@ -110,14 +112,13 @@ export class ClusterPlan {
   async #electionSequences(cluster: TestedCluster, topology: Topology): Promise<readonly Proposal<Move>[]> {
     if (!isRaft(cluster.members)) return [];
     const subject = { cluster, topology, scenario: this.#scenario };
-    const { sequences, gaps, caveats } = await planSequences(
+    const { sequences, qualifiers } = await planSequences(
       this.#sequences,
       subject,
       this.#exclusionsOf,
       () => this.paceOf(cluster.name)?.electionTimeoutMs ?? this.#failoverOf(cluster)(),
     );
-    this.#sequenceGaps.push(...gaps);
-    this.#sequenceCaveats.push(...caveats);
+    this.#ofSequences.push(...qualifiers);
     const early = firstOfEachFeature(sequences, cluster);
     const placeOf = (sequence: ElectionSequence): Place => {
       if (cluster.isCalled) return 'election sequence on a called cluster';
@@ -243,13 +244,10 @@ export class ClusterPlan {
         'not-covered',
         unproven.map((name) => `${name} never failed over within explore.hold: raise it, or remove it`),
       ),
-      ...qualifiersOf('untested', [
-        ...[...this.#gaps.values()].flat(),
-        ...this.#replicationGaps.values(),
-        ...this.#sequenceGaps,
-      ]),
+      ...[...this.#ofTrials.values()].flat(),
+      ...this.#ofReplication.values(),
+      ...this.#ofSequences,
       ...qualifiersOf('caveat', [
-        ...this.#sequenceCaveats,
         ...unreached,
         ...this.#shortfalls.values(),
         ...unreplaced

@@ -1,5 +1,6 @@
 /** Plans the essential trials of a cluster under test: it loses its leader in three ways, and then all members. Pure. */
 import { listed } from '../../../base/english.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { canHaveLeader, canLead, isRaft, isVolatile, type Participant } from '../../../supervisor/participant.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { holdOf } from '../../search/timing.ts';
@@ -10,8 +11,8 @@ import { shortMs } from './singles.ts';
 
 export interface ClusterTrials {
   readonly trials: readonly EssentialTrial[];
-  /** A sentence for each thing that a pass says nothing about. */
-  readonly gaps: readonly string[];
+  /** What a pass says nothing about. */
+  readonly qualifiers: readonly Qualifier[];
 }
 
 const powerFailureRepetitions = 8;
@@ -68,7 +69,7 @@ export function clusterTrials(
       essential: `${choice.words} in ${name}`,
       fault: singleFault(choice, 0, { cluster: name, ...timesOf(choice, cluster, scenario) }),
     })),
-    gaps: [
+    qualifiers: qualifiersOf('untested', [
       ...[...new Set(waived.flatMap((fault) => reasonOf(fault) ?? []))].map(
         (reason) =>
           `${name} can pass without ${wordsOf(faults.filter((fault) => reasonOf(fault) === reason))}: ${reason}`,
@@ -79,7 +80,7 @@ export function clusterTrials(
             `a member of ${name} that stops replicating goes unnoticed: set clusters.${name}.commit to the path of the commit index in its JSON status, or add the group (?<commit>\\d+) to its patterns`,
           ]
         : []),
-    ],
+    ]),
   };
 }
 

@@ -1,4 +1,6 @@
 /** Says what the trials of etcd's clients could not test, and what they have tolerated. Pure. */
+
+import { type Qualifier, qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { type GroupUse, groupUses, mayHoldLease, watchEventsCount } from '../../etcd-uses.ts';
@@ -12,32 +14,33 @@ import { expiryDelayMs, leaseOutageMs, ttlLimits } from './etcd-trials.ts';
 import { faultsIn } from './move.ts';
 import { trialWords } from './trial.ts';
 
-export function etcdCaveats(
-  { explore }: Scenario,
+export function etcdQualifiers(
+  scenario: Scenario,
   topology: Topology,
   entries: readonly FaultEntry[],
-): readonly string[] {
+): readonly Qualifier[] {
   const uses = groupUses(topology);
-  return [
-    ...uses.filter(mayHoldLease).flatMap((use) => ttlCaveat(use, explore.holdMs) ?? []),
+  const caveats = qualifiersOf('caveat', [
+    ...uses.filter(mayHoldLease).flatMap((use) => ttlCaveat(use, scenario.explore.holdMs) ?? []),
     ...entries
       .filter(hadNoEvent)
       .map(
         ({ trial }) =>
           `no watched key changed during "${trialWords(trial)}", so a missed event goes unnoticed: add a process or a probe that writes one`,
       ),
-  ];
+  ]);
+  return [...compactionBlockers(scenario, entries), ...caveats];
 }
 
 /** Without a write during the cut, a compaction removes no revision that a watch needs. */
-export function etcdPassBlockers({ load }: Scenario, entries: readonly FaultEntry[]): readonly string[] {
+function compactionBlockers({ load }: Scenario, entries: readonly FaultEntry[]): readonly Qualifier[] {
   const lacksKey = entries.some(({ trial }) =>
     faultsIn(trial).some(({ meanwhile }) => meanwhile?.compacts && meanwhile.key === null),
   );
   if (!lacksKey || load.type === 'plan') return [];
-  return [
-    'no watch was tested against a compaction, because the application reads or watches all keys, so the search wrote none: if it tolerates foreign keys, use the default load; otherwise add compact to explore.except',
-  ];
+  const text =
+    'no watch was tested against a compaction, because the application reads or watches all keys, so the search wrote none: if it tolerates foreign keys, use the default load; otherwise add compact to explore.except';
+  return [qualifier('not-covered', text)];
 }
 
 function ttlCaveat({ group, ttls, unreadable }: GroupUse, holdMs: number | null): string | null {

@@ -1,6 +1,6 @@
 import { listed } from '../../../base/english.ts';
 import type { Random } from '../../../base/ports.ts';
-import { qualifiersOf } from '../../../base/qualifier.ts';
+import { qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { groupUses } from '../../etcd-uses.ts';
 import { operationsPattern, type Scenario } from '../../scenario/scenario.ts';
@@ -26,7 +26,7 @@ import {
 } from './choices.ts';
 import { ClusterPlan } from './cluster-plan.ts';
 import { withRepeatedPowerFailure } from './cluster-trials.ts';
-import { etcdCaveats, etcdPassBlockers, slowReconnects } from './etcd-caveats.ts';
+import { etcdQualifiers, slowReconnects } from './etcd-caveats.ts';
 import { etcdTrials } from './etcd-trials.ts';
 import { injectedIn } from './injected.ts';
 import { type EssentialTrial, faultsIn, type Move, sequencesIn, singleFault, type Trial } from './move.ts';
@@ -217,12 +217,9 @@ export class FaultPhase implements BatchPhase<Move> {
       ...(steered.length > 0 && { sequences: { planned: countOf(steered), reached } }),
       qualifiers: [
         ...this.#clusters.qualifiers(entries),
-        ...qualifiersOf('not-covered', [
-          ...(this.#unverifiedCut === undefined ? [] : [this.#unverifiedCut]),
-          ...etcdPassBlockers(this.#options.scenario, entries),
-        ]),
+        ...(this.#unverifiedCut === undefined ? [] : [qualifier('not-covered', this.#unverifiedCut)]),
+        ...etcdQualifiers(this.#options.scenario, this.#topology, entries),
         ...qualifiersOf('caveat', [
-          ...etcdCaveats(this.#options.scenario, this.#topology, entries),
           ...(leftOut.length === 0 ? [] : [`the trial of routine operations leaves out ${listed(leftOut, 'and')}`]),
           ...entries
             .filter(({ trial, hasMissed }) => hasMissed && (isOperations(trial) || disasterOf(trial) !== undefined))

@@ -13,6 +13,7 @@
  *   over-tail      needs snapshots         left out, with a gap that names the missing setting
  */
 import { listed } from '../../../base/english.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { canLead, electorateAmong, isEtcd, type Participant } from '../../../supervisor/participant.ts';
@@ -38,10 +39,8 @@ import { crashes } from './sequence-steps.ts';
 
 export interface PlannedSequences {
   readonly sequences: readonly ElectionSequence[];
-  /** A sentence for each reason for which sequences are left out. */
-  readonly caveats: readonly string[];
-  /** A sentence for each feature that stays untested for want of a setting: snapshots, removals or transfers. */
-  readonly gaps: readonly string[];
+  /** Each feature that stays `untested` for want of a setting, and a `caveat` for each other reason to leave sequences out. */
+  readonly qualifiers: readonly Qualifier[];
 }
 
 export interface SteeredRaft {
@@ -117,13 +116,13 @@ export async function planSequences(
     else leftOut.set(planned.error, [...(leftOut.get(planned.error) ?? []), file.name]);
   }
 
-  const caveats = [...leftOut].map(([reason, names]) =>
+  const reasons = [...leftOut].map(([reason, names]) =>
     names.length === fitting.length
       ? `${cluster.name} gets no election sequence: ${reason}`
       : `${cluster.name} does not get the election ${names.length === 1 ? 'sequence' : 'sequences'} ${listed(names, 'and')}: ${reason}`,
   );
-  const gaps = [...snapshotGaps(allowed, sequences, cluster), ...changeGaps(files, cluster)];
-  return { sequences, caveats, gaps };
+  const untested = [...snapshotGaps(allowed, sequences, cluster), ...changeGaps(files, cluster)];
+  return { sequences, qualifiers: [...qualifiersOf('untested', untested), ...qualifiersOf('caveat', reasons)] };
 }
 
 /** The error is the reason for which the sequence is left out. */

@@ -5,7 +5,7 @@ import type { Phase } from '../../search/phase.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
 import { snapshotSurveyScript, surveyScript } from './cut.ts';
 import { PowerPhase } from './power-phase.ts';
-import { isPowerPattern, snapshotStoreOf, storesOf, surveyPassBlockers } from './stores.ts';
+import { isPowerPattern, snapshotStoreOf, storesOf, surveyBlockers } from './stores.ts';
 
 export const powerKind: PhaseKind = {
   survey: 'a run that lists the file calls',
@@ -31,5 +31,5 @@ async function phasesOf({ request, lab, topology }: Search, spared: readonly str
   const disk = isComplete ? ofSnapshots.result.disks?.find(({ process }) => process === member?.process) : undefined;
   const disks = survey?.result.disks ?? [];
   const snapshots = member && { ...member, disk, lackedTime: ofSnapshots === null };
-  return [new PowerPhase(scenario, stores, disks, surveyPassBlockers(stores, survey), snapshots)];
+  return [new PowerPhase(scenario, stores, disks, surveyBlockers(stores, survey), snapshots)];
 }

@@ -1,4 +1,4 @@
-import { qualifiersOf } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { groupOf, type Participant } from '../../../supervisor/participant.ts';
 import type { DiskResult } from '../../result/disk-result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
@@ -36,24 +36,24 @@ export class PowerPhase implements BatchPhase<Cut> {
   readonly type = 'batch';
   readonly shrinking = powerShrinking;
   readonly wording: Wording<Cut>;
-  readonly #passBlockers: readonly string[];
+  readonly #blockers: readonly Qualifier[];
   readonly #observed: DiskResult[] = [];
   readonly #scenario: Scenario;
   readonly #stores: readonly Participant[];
   readonly #unproposed: DiskResult[];
   readonly #snapshots: SnapshotSurvey | undefined;
 
-  /** `disks` and `passBlockers` are from a run of `surveyScript`. */
+  /** `disks` and `blockers` are from a run of `surveyScript`. */
   constructor(
     scenario: Scenario,
     stores: readonly Participant[],
     disks: readonly DiskResult[],
-    passBlockers: readonly string[] = [],
+    blockers: readonly Qualifier[] = [],
     snapshots?: SnapshotSurvey,
   ) {
     this.#snapshots = snapshots;
     this.wording = powerWording(scenario);
-    this.#passBlockers = passBlockers;
+    this.#blockers = blockers;
     this.#scenario = scenario;
     this.#stores = stores;
     this.#unproposed = disks.filter(({ process }) => stores.some(({ name }) => name === process));
@@ -90,7 +90,7 @@ export class PowerPhase implements BatchPhase<Cut> {
         ? []
         : [`${this.#snapshots.process} lost no power during a snapshot, because ${reason}`];
     const untested = qualifiersOf('untested', [...untestedGaps(this.#observed), ...unlisted]);
-    return { qualifiers: [...qualifiersOf('not-covered', this.#passBlockers), ...untested] };
+    return { qualifiers: [...this.#blockers, ...untested] };
   }
 
   improvise(): null {

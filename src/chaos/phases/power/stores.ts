@@ -1,5 +1,7 @@
 /** Decides whose file calls a search sweeps, and says what it could not test. Pure. */
+
 import { groupBy } from '../../../base/group-by.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { firstOf } from '../../../faults/disk/report.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { faultProblem } from '../../../faults/planning/dry-run.ts';
@@ -72,9 +74,9 @@ export function untestedGaps(disks: readonly DiskResult[]): readonly string[] {
   });
 }
 
-/** Returns the reasons against a pass that a run of `surveyScript` gives. `survey` is null if the time ran out. */
-export function surveyPassBlockers(stores: readonly Participant[], survey: Ran | null): readonly string[] {
-  return stores.flatMap(({ name }) => {
+/** Returns the blockers that a run of `surveyScript` gives. `survey` is null if the time ran out. */
+export function surveyBlockers(stores: readonly Participant[], survey: Ran | null): readonly Qualifier[] {
+  const texts = stores.flatMap(({ name }) => {
     const remedy = `or add "kill ${name} --before" to explore.except`;
     if (survey === null) return `the search ended before it had listed the file calls of ${name}: raise --for`;
     const periods = survey.result.disks?.find(({ process }) => process === name)?.periods;
@@ -86,4 +88,5 @@ export function surveyPassBlockers(stores: readonly Participant[], survey: Ran |
       ? []
       : `the run that lists the file calls of ${name} ended early (${survey.evidence}): ${causeText(survey)}`;
   });
+  return qualifiersOf('not-covered', texts);
 }

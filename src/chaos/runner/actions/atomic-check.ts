@@ -1,5 +1,6 @@
 /** The check `atomic` of one action on one stack: waits for the writes of its executions, and reports how they differ. */
 
+import { type Qualifier, qualifiersOf, textsOf } from '../../../base/qualifier.ts';
 import { backgroundLines } from '../../atomic/background.ts';
 import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
 import { ambiguousLosses, compare, defaultsUsed, noteOf } from '../../atomic/compare.ts';
@@ -36,12 +37,13 @@ import type { DatabaseFiles } from './bypasses.ts';
 export interface AtomicScope {
   /** The writes that it compares, in words. */
   readonly required: string;
-  /** What it leaves out. */
-  readonly limits: readonly string[];
   /** Why it is inconclusive, or null. */
   readonly problem: string | null;
-  /** Why it must not pass, although it can compare some writes and find bugs in those. */
-  readonly passBlockers: readonly string[];
+  /**
+   * A `caveat` says what it leaves out. `not-covered` says why it must not pass, although it can compare some writes and
+   * find bugs in those.
+   */
+  readonly qualifiers: readonly Qualifier[];
 }
 
 export interface AtomicVerdict {
@@ -120,19 +122,20 @@ export class AtomicCheck {
     this.#timers = action.tracer.journal.timerWrites(action.plan.settleWithinMs);
     [this.#baseline, this.#withoutDefaults] = this.#baselines();
     const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
+    const leftOut = [
+      ...limitLines(this.#baseline, files),
+      ...action.bypassedTargets.map(
+        (target) => `unchecked: the command's own writes to ${target}: test them in an action that drives no process`,
+      ),
+      ...[...declined].map((server) => `the relay declines optional TLS to ${server}, in order to read the writes`),
+    ];
+    const unseen = plan.isStrict
+      ? [...unreadDatabaseLines(profile.sites, plan, action.hasExpect), ...backgroundLines(profile, plan)]
+      : [];
     this.scope = {
       required: requiredText(this.#baseline),
-      limits: [
-        ...limitLines(this.#baseline, files),
-        ...action.bypassedTargets.map(
-          (target) => `unchecked: the command's own writes to ${target}: test them in an action that drives no process`,
-        ),
-        ...[...declined].map((server) => `the relay declines optional TLS to ${server}, in order to read the writes`),
-      ],
       problem: problemOf(this.#baseline),
-      passBlockers: plan.isStrict
-        ? [...unreadDatabaseLines(profile.sites, plan, action.hasExpect), ...backgroundLines(profile, plan)]
-        : [],
+      qualifiers: [...qualifiersOf('not-covered', unseen), ...qualifiersOf('caveat', leftOut)],
     };
   }
 
@@ -293,10 +296,10 @@ export class AtomicCheck {
 
   /** Compares all executions once more, because a retry in the background writes later. */
   async conclude(): Promise<CheckReport> {
-    const { problem, passBlockers, limits, required } = this.scope;
+    const { problem, qualifiers, required } = this.scope;
+    const [blockers, limits] = [textsOf(qualifiers, 'not-covered'), textsOf(qualifiers, 'caveat')];
     const subject = this.#action.plan.name;
-    if (problem !== null)
-      return { ...inconclusive('atomic', [problem, ...passBlockers, ...limits].join('; ')), subject };
+    if (problem !== null) return { ...inconclusive('atomic', [problem, ...blockers, ...limits].join('; ')), subject };
     const executions = this.#action.executions.slice(this.#firstExecutionAt);
     const open = (): readonly (readonly [Execution, Difference])[] =>
       [...this.#differencesOf(executions)].filter(
@@ -314,7 +317,7 @@ export class AtomicCheck {
     }
     for (const execution of executions) this.#judged.add(execution);
     const { questions, defaults, limits: lateLimits } = this.review();
-    const undecided = [...passBlockers, ...questions.flatMap((question) => questionLines(question))];
+    const undecided = [...blockers, ...questions.flatMap((question) => questionLines(question))];
     if (this.#plan.isStrict && undecided.length > 0)
       return { ...inconclusive('atomic', undecided.join('; ')), subject };
     if (defaults.length > 0) notes.add(defaultsLine(defaults));

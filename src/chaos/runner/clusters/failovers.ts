@@ -13,7 +13,6 @@ import type { Scenario } from '../../scenario/scenario.ts';
 import { mainRafts } from '../../tested-clusters.ts';
 import type { Check } from '../check.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
-import { blameMachine } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { isBack } from '../faults/downtime.ts';
 import type { FaultListener } from '../faults/fault-watch.ts';
@@ -171,8 +170,8 @@ export class Failovers implements Check {
     const what = problem ?? `the majority took over only after ${durationText(when.toMs - fromMs)}`;
     const detail = `${cluster} made no progress within ${durationText(limitMs)} of ${fault.command}: ${what} (expect.failover sets the limit)`;
     const report: CheckReport = { kind: 'failover', outcome: 'failed', code: 'no-failover', detail, when };
-    if (!isOverdue || isSpoiled) return blameMachine(report, stalls.within(when));
-    return excuseMissedProgress(report, this.#context);
+    const stalledMs = !isOverdue || isSpoiled ? stalls.within(when) : undefined;
+    return excuseMissedProgress(report, this.#context, { stalledMs });
   }
 
   /** Notes a violation as soon as the limit is missed. `ended` aborts when the failover is over. */

@@ -2,23 +2,28 @@
  * The one place that excuses missed progress: it makes a failure inconclusive if the cluster may not be to blame. Nothing
  * excuses a violation of safety, such as a lost write.
  */
+import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { type CheckKind, type CheckReport, type CheckResult, concernOf, type Span } from '../../result/result.ts';
 import type { FaultTimeline } from '../faults/timeline.ts';
-import { blameMachine, type Stalls } from './stalls.ts';
+import type { Stalls } from './stalls.ts';
 
-type Excuse = 'stall' | 'absent-member' | 'unverified-cut';
+/** With `measured-stall`, the check itself has found that it would not have failed without the stalls. */
+type Excuse = 'stall' | 'measured-stall' | 'absent-member' | 'unverified-cut';
 
 /** A check asks `atOnce`, when its time is up. The runner asks `inTheEnd` for every report, after the last heal. */
 type Stage = 'atOnce' | 'inTheEnd';
 
-/** `hang` is an action that does not end, and `unavailable` an expectation that gets no response. */
-type Kind = CheckKind | 'step' | 'hang' | 'unavailable';
+/**
+ * `hang` is an action that does not end, and `unavailable` an expectation that gets no response. A `late-recheck` has
+ * asked only when its fault was ending, so not even an acknowledged write is a violation.
+ */
+type Kind = CheckKind | 'step' | 'hang' | 'unavailable' | 'late-recheck';
 
 const ofCluster = ['absent-member', 'unverified-cut'] as const;
 
 /**
- * The excuses of each kind of check, in the order in which they are tried. Probes and failovers have no `stall` here,
- * because they measure their limits on a clock that stops during stalls.
+ * The excuses of each kind of check, in the order in which they are tried. Probes and failovers measure their limits
+ * on a clock that stops during stalls.
  */
 const excuses: Readonly<Partial<Record<Kind, Readonly<Record<Stage, readonly Excuse[]>>>>> = {
   step: { atOnce: ['stall', 'unverified-cut'], inTheEnd: [] },
@@ -35,8 +40,9 @@ const excuses: Readonly<Partial<Record<Kind, Readonly<Record<Stage, readonly Exc
   load: { atOnce: ['stall'], inTheEnd: ofCluster },
   leaderless: { atOnce: ['stall'], inTheEnd: ofCluster },
   progress: { atOnce: ['stall', 'unverified-cut'], inTheEnd: ofCluster },
-  failover: { atOnce: ['unverified-cut'], inTheEnd: ofCluster },
-  probe: { atOnce: [], inTheEnd: ofCluster },
+  failover: { atOnce: ['measured-stall', 'unverified-cut'], inTheEnd: ofCluster },
+  probe: { atOnce: ['measured-stall'], inTheEnd: ofCluster },
+  'late-recheck': { atOnce: ['measured-stall'], inTheEnd: [] },
   election: { atOnce: [], inTheEnd: ofCluster },
 };
 
@@ -51,6 +57,9 @@ interface ExcuseOptions {
   readonly limitMs?: number | undefined;
   /** The check knows that the stalls were too short to matter. */
   readonly ignoresStalls?: boolean;
+  /** Present if the check has found that stalls of this total length explain its failure. */
+  readonly stalledMs?: number | undefined;
+  readonly isLateRecheck?: boolean;
 }
 
 /** The report of a check, or the result of a step that has timed out. */
@@ -60,11 +69,15 @@ type Missed = CheckReport | (Pick<CheckResult, 'outcome' | 'detail' | 'when'> & 
 export function excuseMissedProgress<T extends Missed>(
   report: T,
   { stalls, faults }: ExcuseContext,
-  { stage = 'atOnce', limitMs, ignoresStalls = false }: ExcuseOptions = {},
+  { stage = 'atOnce', limitMs, ignoresStalls = false, stalledMs, isLateRecheck = false }: ExcuseOptions = {},
 ): T {
-  const kind = kindOf(report);
+  const kind = isLateRecheck && report.outcome === 'failed' ? 'late-recheck' : kindOf(report);
   const { when, detail } = report;
   for (const excuse of kind === null ? [] : (excuses[kind]?.[stage] ?? [])) {
+    if (excuse === 'measured-stall') {
+      if (stalledMs !== undefined) return blameMachine(report, stalledMs);
+      continue;
+    }
     if (excuse === 'stall') {
       if (!ignoresStalls && when !== undefined && stalls.explain(when, limitMs))
         return blameMachine(report, stalls.within(when));
@@ -77,6 +90,11 @@ export function excuseMissedProgress<T extends Missed>(
     if (reason) return { ...report, outcome: 'inconclusive', code, detail: `${detail}; but ${reason}` };
   }
   return report;
+}
+
+function blameMachine<T extends Missed>(report: T, stalledMs: number): T {
+  const why = `the machine stood still for ${durationText(stalledMs)}, which may explain it: run again when it is less busy`;
+  return { ...report, outcome: 'inconclusive', code: 'machine-stalled', detail: `${report.detail}; but ${why}` };
 }
 
 /** Returns null unless the report is a failure of progress. */

@@ -3,16 +3,13 @@
  * application.
  */
 import type { Clock, Timer } from '../../../base/ports.ts';
-import { durationText } from '../../../supervisor/observe/event-text.ts';
-import type { CheckResult, Span } from '../../result/result.ts';
+import type { Span } from '../../result/result.ts';
 
 const tickMs = 20;
 /** A timer may be this late on any machine. */
 const lateMs = 50;
 /** Nobody knows how much longer a wait that has run out would have taken. It proves nothing if stalls took this share of it. */
 const spoilingShare = 0.25;
-
-type Judged = Pick<CheckResult, 'outcome' | 'detail' | 'when'>;
 
 export class Stalls {
   readonly #spans: Span[] = [];
@@ -76,10 +73,4 @@ export class Stalls {
     this.#spans.push({ fromMs: dueMs, toMs: nowMs });
     this.#totalMs += nowMs - dueMs;
   }
-}
-
-/** Makes a failure inconclusive, and says why. */
-export function blameMachine<T extends Judged>(result: T, stalledMs: number): T {
-  const why = `the machine stood still for ${durationText(stalledMs)}, which may explain it: run again when it is less busy`;
-  return { ...result, outcome: 'inconclusive', code: 'machine-stalled', detail: `${result.detail}; but ${why}` };
 }

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { targetOf } from '../../../supervisor/ready/check.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { nothingExpected, type StepExpectations } from '../../scenario/scenario.ts';
-import { blameMachine } from '../context/stalls.ts';
+import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { pause } from '../waits.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
@@ -127,7 +127,9 @@ export class Rechecks {
     if (answer === undefined || answer.outcome === 'passed' || this.#context.interrupted.aborted) return;
     // Other steps may have changed the faults meanwhile. A heal that was due does not count as a change.
     if (!this.#applies(pending) && this.#context.clock.monotonicMs() < step.healsMs) return;
-    if (this.#pending.delete(pending)) step.onBroken(missedMs > 0 ? blameMachine(answer, missedMs) : answer);
+    if (!this.#pending.delete(pending)) return;
+    const late = { isLateRecheck: true, stalledMs: missedMs };
+    step.onBroken(missedMs > 0 ? excuseMissedProgress(answer, this.#context, late) : answer);
   }
 
   /** Whether the faults are still those that the expectation was written for. */

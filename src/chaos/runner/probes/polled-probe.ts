@@ -5,7 +5,8 @@ import { unavailableExitCode } from '../../../supervisor/ready/check.ts';
 import type { Conclusion, FaultPeriod, ProbeResult } from '../../result/result.ts';
 import type { PolledProbe } from '../../scenario/scenario.ts';
 import { IdleGate } from '../context/idle-gate.ts';
-import { blameMachine, type Stalls } from '../context/stalls.ts';
+import { type ExcuseContext, excuseMissedProgress } from '../context/missed-progress.ts';
+import type { Stalls } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { pause } from '../waits.ts';
 import type { BoundProbe } from './bound-probe.ts';
@@ -58,13 +59,13 @@ export interface ProbeReport {
 /** Polls until the run ends, then once more, then until an open outage ends or exceeds its limit. Never rejects. */
 export async function pollProbe(
   probe: BoundProbe,
-  { clock, stalls }: Pick<StepContext, 'clock' | 'stalls'>,
+  context: Pick<StepContext, 'clock' | 'stalls'> & ExcuseContext,
   {
     startMs,
     ending,
     interrupted,
     isSettling = () => false,
-    idleGate = new IdleGate(clock),
+    idleGate = new IdleGate(context.clock),
     lingerMs = 0,
     excuse,
     isUnderCut = () => false,
@@ -73,6 +74,7 @@ export async function pollProbe(
     onOutage,
   }: PollOptions,
 ): Promise<ProbeReport> {
+  const { clock, stalls } = context;
   const { name, everyMs, limits } = probe;
   const tally = new ProbeTally(probe, startMs);
   // A failure counts only if it remains when the times in which the machine stood still are left out.
@@ -129,8 +131,9 @@ export async function pollProbe(
   const verdict = tally.verdict(coverage, cutShort !== null);
   // An outage that was cut short might have ended in time.
   if (verdict.outcome === 'failed' && (cutShort === null || tally.isViolated)) {
-    const isExcused = unstalled.verdict(coverage).outcome !== 'failed';
-    return { result, verdict: isExcused ? blameMachine(verdict, stalls.within(result)) : verdict };
+    const stalledMs = unstalled.verdict(coverage).outcome === 'failed' ? undefined : stalls.within(result);
+    const { kind: _, ...excused } = excuseMissedProgress({ ...verdict, kind: 'probe' }, context, { stalledMs });
+    return { result, verdict: excused };
   }
   if (cutShort === null) return { result, verdict, gaps: gaps.all };
   return {

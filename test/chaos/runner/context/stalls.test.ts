@@ -102,7 +102,13 @@ it.each<[string, Partial<ProbeLimits>, readonly Scripted[], string]>([
   const check = { type: 'exec', command: '' } as const;
   const probe = { type: 'polled', name: 'a', check, everyMs: 10, timeoutMs: 2_000, limits } as const;
   const options = { startMs: 0, ending: ending.signal, interrupted: new AbortController().signal };
-  expect((await pollProbe(bindProbe(probe, context), { clock: historyClock, stalls }, options)).verdict.outcome).toBe(
-    outcome,
-  );
+  expect(
+    (
+      await pollProbe(
+        bindProbe(probe, context),
+        { clock: historyClock, stalls, faults: { timeline: new FaultTimeline() } },
+        options,
+      )
+    ).verdict.outcome,
+  ).toBe(outcome);
 });

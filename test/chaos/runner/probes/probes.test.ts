@@ -7,6 +7,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { historyClock } from '../../../../src/chaos/clock.ts';
 import { Program } from '../../../../src/chaos/runner/context/program.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
+import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { bindProbe, type ProbeContext } from '../../../../src/chaos/runner/probes/bound-probe.ts';
 import { LogWatch } from '../../../../src/chaos/runner/probes/log-probe.ts';
 import { pollProbe } from '../../../../src/chaos/runner/probes/polled-probe.ts';
@@ -148,7 +149,7 @@ describe('a probe that runs a command', () => {
     return (
       await pollProbe(
         bindProbe(probe, context),
-        { clock: historyClock, stalls: new Stalls(historyClock) },
+        { clock: historyClock, stalls: new Stalls(historyClock), faults: { timeline: new FaultTimeline() } },
         { startMs: 0, ending: AbortSignal.abort(), interrupted },
       )
     ).verdict;
@@ -169,7 +170,7 @@ describe('a probe that runs a command', () => {
     };
     await pollProbe(
       { ...probe, attempt },
-      { clock: historyClock, stalls: new Stalls(historyClock) },
+      { clock: historyClock, stalls: new Stalls(historyClock), faults: { timeline: new FaultTimeline() } },
       {
         startMs: 0,
         ending: ending.signal,
