@@ -7,7 +7,7 @@ export interface Topology {
   readonly participants: readonly Participant[];
   /** The names of the processes that are not meant to run during the steps. */
   readonly tasks: readonly string[];
-  /** Every call that has passed the relay since the start. */
+  /** Every call that has passed the relay since the start. Only a scenario without faults has `hasWritten`. */
   readonly calls: readonly CallFacts[];
   /** Only a scenario with `awaitEtcd` has them. */
   readonly etcdUses?: readonly EtcdUse[];

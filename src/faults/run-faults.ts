@@ -38,6 +38,7 @@ import type { LiveParticipant } from './model/live-state.ts';
 import type { ContainerHandle, FaultProcesses, ProcessHandle } from './model/processes.ts';
 import { type FaultTools, firstFailure, type Outcome, type SteeredLinks, success } from './model/tools.ts';
 import type { FaultPlan } from './planning/plan.ts';
+import { requiresTls } from './protocols/postgres/optional-tls.ts';
 import type { ProxyThread } from './proxy/thread.ts';
 import type { RemoteFaults } from './remote/remote-faults.ts';
 
@@ -250,6 +251,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
       pids: () => (process.isDown ? [] : (process.group?.findParts(table) ?? [])),
       needs: () => needs(process.spec.name),
       ...(process.containers.owned !== null && { containers: containerHandle(process) }),
+      requiresTls: () => requiresTls(process.spec.env, process.spec.command),
       starts: process.starts,
       endpoint: process.spec.endpoint,
       cluster: () => clusterHintOf(process.spec.command, process.spec.env),

@@ -27,6 +27,7 @@ import { restore, snapshot } from './kinds/restore.ts';
 import { rollingRestart } from './kinds/rolling-restart.ts';
 import { rotateCertificates } from './kinds/rotate-certificates.ts';
 import { silence } from './kinds/silence.ts';
+import { stalePrimary } from './kinds/stale-primary.ts';
 import { stop } from './kinds/stop.ts';
 import { throttle } from './kinds/throttle.ts';
 import type { FaultKind, Plan, Timed, Verb } from './model/kind.ts';
@@ -46,6 +47,7 @@ const table = [
   rate,
   cutAfter,
   silence,
+  stalePrimary,
   call,
   disk,
   clock,

@@ -19,7 +19,7 @@ import {
   withNewLeader,
 } from '../supervisor/observe/cluster-progress.ts';
 import { ineffectiveWarnings } from '../supervisor/observe/event-text.ts';
-import type { FaultFacts, Observation, RunEvent } from '../supervisor/observe/model.ts';
+import type { Aftermath, FaultFacts, Observation, RunEvent } from '../supervisor/observe/model.ts';
 import {
   type Certificates,
   type CheckOptions,
@@ -348,18 +348,23 @@ export class RunningCluster implements Cluster {
     const { faults = [injected], hint, doubt, lostWrites } = reply ?? {};
     const [facts] = reply?.faults ?? [];
     if (!start.isUnderFault && facts !== undefined && !facts.staysInEffect) this.#warnOfEnd(facts);
+    const hadEffect = async () => (await Promise.all(faults.map(({ id }) => this.#hadEffect(id)))).every(Boolean);
+    let result: T;
     try {
-      const result = await block();
+      result = await block();
       if (facts?.healsMs != null)
         await this.#judge({ type: 'succeeded', check: 'during', tookMs: monotonicMs() - start.atMs });
       // A power failure always kills its process, but that alone does not test durability.
       if (lostWrites !== undefined && doubt !== undefined) throw new ClusterError('inconclusive', doubt);
-      const effects = await Promise.all(faults.map(({ id }) => this.#hadEffect(id)));
-      if (effects.every(Boolean)) return result;
+      if (await hadEffect()) return result;
     } finally {
       await injected.heal();
     }
-    const why = hint === undefined ? '' : ` (when it began, ${hint})`;
+
+    // The heal of `stale-primary` looks for the effect once more, and names the cause if there is none.
+    const aftermath = facts?.staysInEffect ? await this.#aftermathOf(injected.id) : undefined;
+    if (aftermath !== undefined && (await hadEffect())) return result;
+    const why = aftermath ? ` (${aftermath.summary})` : hint === undefined ? '' : ` (when it began, ${hint})`;
     throw new ClusterError('inconclusive', `the fault on ${injected.targets.join(', ')} has had no effect${why}`);
   }
 
@@ -575,6 +580,12 @@ export class RunningCluster implements Cluster {
   }
 
   /** Tells whether a fault has shown its effect, also if it is over. */
+  async #aftermathOf(id: string): Promise<Aftermath | undefined> {
+    const { observation } = await this.#supervisor.ask({ command: 'observation' });
+    return observation?.events.flatMap((event) => (event.type === 'fault-healed' && event.id === id ? event : []))[0]
+      ?.aftermath;
+  }
+
   async #hadEffect(id: string): Promise<boolean> {
     const { faults } = await this.#execute({ type: 'list' });
     const active = faults.find((fault) => fault.id === id);

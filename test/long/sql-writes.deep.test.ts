@@ -231,7 +231,7 @@ describe.skipIf(!canRun)('recorded writes (needs root, PostgreSQL, MariaDB and t
     expect(await usesTls()).toBe('f');
     await expect(usesTls(settings)).rejects.toThrow();
     expect(await usesTls(settings)).toBe('t');
-    expect(relay.recording.tlsFallbacks).toMatchObject([{ requiredBy }]);
+    expect(relay.recording.tls.fallbacks).toMatchObject([{ requiredBy }]);
     expect(relay.unchecked()).toContain('PostgreSQL with TLS');
   });
 });

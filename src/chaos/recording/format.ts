@@ -8,7 +8,7 @@
 
 import * as z from 'zod';
 import { refusalReasons } from '../../etcd/admin-protocol.ts';
-import type { RunEvent } from '../../supervisor/observe/model.ts';
+import { type RunEvent, readOnlyObstacles } from '../../supervisor/observe/model.ts';
 import { upgradeFault } from '../../supervisor/observe/upgrade.ts';
 
 export const recordingVersion = 1;
@@ -45,6 +45,13 @@ const fault = z
   })
   .transform(upgradeFault);
 
+const readOnly = z.object({
+  connections: number,
+  open: number,
+  error: text.nullable(),
+  obstacle: z.enum(readOnlyObstacles).optional(),
+});
+
 const event = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('leader-changed'),
@@ -61,7 +68,13 @@ const event = z.discriminatedUnion('type', [
   z.object({ type: z.literal('election'), atMs: number, cluster: text, member: text, term: number }),
   z.object({ type: z.literal('fault-injected'), atMs: number, fault }),
   z.object({ type: z.literal('fault-effective'), atMs: number, id: text, afterMs: number }),
-  z.object({ type: z.literal('fault-healed'), atMs: number, id: text, command: text }),
+  z.object({
+    type: z.literal('fault-healed'),
+    atMs: number,
+    id: text,
+    command: text,
+    aftermath: z.object({ summary: text, gaps: names, readOnly }).optional(),
+  }),
   z.object({ type: z.literal('member-started'), atMs: number, name: text, pid: number }),
   z.object({
     type: z.literal('member-exited'),
@@ -160,7 +173,14 @@ const cluster = z.object({
 });
 
 /** The number of connections from a caller to a server through the relay has changed. */
-const call = z.object({ type: z.literal('call'), at: number, caller: text, server: text, connections: number });
+const call = z.object({
+  type: z.literal('call'),
+  at: number,
+  caller: text,
+  server: text,
+  connections: number,
+  readOnly: readOnly.optional(),
+});
 
 /** A service is new, has come up, or has gone down. */
 const service = z.object({

@@ -2,6 +2,7 @@
 
 import type { Qualifier } from '../../base/qualifier.ts';
 import type { Platform } from '../../base/system/platform.ts';
+import type { Aftermath } from '../../supervisor/observe/model.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';
 import { type Count, type Coverage, countsText } from '../history/coverage.ts';
 import type { FailureCode, WitnessEntry } from '../history/verdict.ts';
@@ -104,6 +105,8 @@ export interface FaultPeriod extends Span {
   readonly command: string;
   /** What it did, for people. */
   readonly text: string;
+  /** What `stale-primary` had left behind at its heal. */
+  readonly aftermath?: Aftermath;
   /** Present if a step with the target `all` has injected it. The faults of one such step have one `id`. */
   readonly partOf?: { readonly id: number; readonly command: string };
 }

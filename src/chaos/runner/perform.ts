@@ -246,9 +246,7 @@ class ScenarioRun {
     await this.#startAndRun().finally(() => interrupted.removeEventListener('abort', interrupt));
     if (this.isAbandoned) return;
     if (this.#request.scenario.isFair) {
-      const isBaseline = this.#request.scenario.steps.every(
-        ({ action }) => action.type !== 'fault' && action.type !== 'sequence',
-      );
+      const isBaseline = this.#isBaseline;
       const containerData = isBaseline ? await containerDataOf(this.#run, this.#stateDir) : [];
       this.#topology = {
         ...topologyOf(this.#run),
@@ -281,6 +279,10 @@ class ScenarioRun {
     await this.#run.calls.look();
     // A fault during another one is meant to meet a disturbed application.
     return this.#run.faults.faults().length > 0 ? null : (this.#etcdWaits?.beforeFault() ?? null);
+  }
+
+  get #isBaseline(): boolean {
+    return this.#request.scenario.steps.every(({ action }) => action.type !== 'fault' && action.type !== 'sequence');
   }
 
   get #followsEtcd(): boolean {
@@ -325,6 +327,7 @@ class ScenarioRun {
     if (!this.#probes.areAdmitted()) return this.#check(inconclusive('start', 'the test was refused'));
     await this.#actions.prepare(this.#request.redactor);
     if (this.#followsEtcd) await this.#run.relay?.calls.followEtcdClients([...this.#context.members.keys()]);
+    if (this.#request.scenario.isFair && this.#isBaseline) await this.#run.relay?.calls.watchForWrites();
     if (!(await this.#start())) return;
     await this.#run.calls.look();
     if (this.#run.refusal !== null) return this.#check(inconclusive('start', 'the test was refused'));

@@ -123,7 +123,8 @@ export class TestJudge {
       () => null,
     );
     const effectMs = await Promise.race([this.#faults.effect(fault.id), late]).finally(() => seen.abort());
-    return effectMs === null ? qualifiersOf('no-effect', ineffectiveWarnings([fault])) : idleCuts;
+    if (effectMs === null) return qualifiersOf('no-effect', ineffectiveWarnings([fault]));
+    return [...idleCuts, ...qualifiersOf('partial-fault', fault.aftermath?.gaps ?? [])];
   }
 
   /** A fault may be announced after the exit that it has caused, so crashes are judged only at the end. */

@@ -5,6 +5,8 @@ import type { Scenario, Step } from './scenario.ts';
 /** A last fault without `for` is kept this much longer than a probe may be down, and at most for `holdMaxMs`. */
 const beyondMs = 3_000;
 const holdMaxMs = 60_000;
+/** No write succeeds during `stale-primary`, and its harm shows after the heal. So it is kept only until clients have connected again. */
+const staleWindowMs = 3_000;
 /** Most clients try to connect again within the first of these times. */
 const settleMinMs = 5_000;
 const settleMaxMs = 30_000;
@@ -33,7 +35,9 @@ export function openFaults(steps: readonly Step[]): readonly OpenFault[] {
  */
 export function holdMs({ steps, probes }: Pick<Scenario, 'steps' | 'probes'>, active: readonly string[]): number {
   const isKept = ({ command }: OpenFault) => active.includes(command.type) && !kindOf(command).keepsDown?.(command);
-  if (!openFaults(steps).some(isKept)) return 0;
+  const kept = openFaults(steps).filter(isKept);
+  if (kept.length === 0) return 0;
+  if (kept.every(({ command }) => command.type === 'stale-primary')) return staleWindowMs;
   const times = probes.map((probe) =>
     probe.type === 'polled' ? (probe.limits.outageMs ?? probe.timeoutMs) + probe.everyMs + beyondMs : 0,
   );

@@ -1,6 +1,6 @@
 /** The active faults of a run. Reports their changes as events and log lines; others decide on them. */
 import { SerialQueue } from '../../base/serial-queue.ts';
-import type { FaultFacts } from '../../supervisor/observe/model.ts';
+import type { Aftermath, FaultFacts } from '../../supervisor/observe/model.ts';
 import { effectiveAt } from '../../supervisor/observe/upgrade.ts';
 import { composeLinks } from '../links/compose.ts';
 import type { FaultKind } from '../model/kind.ts';
@@ -108,7 +108,9 @@ export class ActiveFaults {
       text,
       targets,
       ...(group && { share: group.share }),
-      links: links.map(({ mode, jitterMs, isRelayed, refuses, bytesPerSecond, cutAfterBytes, ...link }) => link),
+      links: links.map(
+        ({ mode, jitterMs, isRelayed, refuses, bytesPerSecond, cutAfterBytes, isStale, ...link }) => link,
+      ),
       ...(kind.isSuspending && { isSuspending: true }),
       ...(kind.staysInEffect && { staysInEffect: true }),
       ...(flapMs !== undefined && { isFlapping: true }),
@@ -171,6 +173,13 @@ export class ActiveFaults {
     this.#note(active.facts, reason);
   }
 
+  /** Records what a lifted fault has left behind. That may show an effect which came after the last poll. */
+  setAftermath(active: ActiveFault, aftermath: Aftermath): void {
+    if (!this.#byId.has(active.facts.id)) return;
+    if (active.facts.effectiveMs === null && aftermath.readOnly.connections > 0) this.markEffective(active);
+    active.facts = { ...active.facts, aftermath };
+  }
+
   /** Reports that a fault is about to be undone, which may take a while. */
   healing({ facts, lifetime }: ActiveFault): void {
     lifetime.abort();
@@ -179,14 +188,20 @@ export class ActiveFaults {
 
   /** Ends a fault and reports it as healed. Its effect is undone by others. Safe to repeat. */
   end(active: ActiveFault): void {
-    const { id, command } = active.facts;
+    const { id, command, aftermath } = active.facts;
     if (!this.#byId.delete(id) && active.kind.lasts) return;
     active.lifetime.abort();
     active.flapping?.end();
     // This turn may still start what the fault has ended.
     active.timer?.end(this.queue.done);
-    if (active.kind.lasts) this.#note(active.facts, 'healed');
-    this.#options.onEvent({ type: 'fault-healed', atMs: this.#options.now(), id, command });
+    if (active.kind.lasts) this.#note(active.facts, aftermath ? `healed; ${aftermath.summary}` : 'healed');
+    this.#options.onEvent({
+      type: 'fault-healed',
+      atMs: this.#options.now(),
+      id,
+      command,
+      ...(aftermath && { aftermath }),
+    });
   }
 
   #note({ id, targets }: FaultFacts, text: string): void {

@@ -1,6 +1,7 @@
 /** Heals faults. An undo that needs a quorum lets other changes continue, because one of them may restore the quorum. */
 import { err, ok, type Result } from '../../base/result.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
+import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { firstFailure, type Outcome, success } from '../model/tools.ts';
 import type { ActiveFault, ActiveFaults } from './active-faults.ts';
 import { lift, startAgain } from './lifting.ts';
@@ -37,10 +38,7 @@ export class Healer {
     if (!outcome.ok) return outcome;
     const faults = [...chosen, ...steerers].map(({ facts }) => facts);
     const gone = known.filter((id) => !faults.some((fault) => fault.id === id));
-    const lines = [
-      ...faults.map(({ id, command }) => `${id} healed: \`${command}\` is undone`),
-      ...gone.map((id) => `${id} was healed already`),
-    ];
+    const lines = [...faults.map(healedLine), ...gone.map((id) => `${id} was healed already`)];
     const text = lines.length === 0 ? 'no fault is active' : lines.join('\n');
     return ok({ text, faults });
   }
@@ -78,7 +76,10 @@ export class Healer {
     const lifted = await lift(plans, this.#active.plans, this.#options);
     const outcomes = faults.map(async (active, at) => {
       const undone = 'steps' in active.kind ? await this.#options.procedures.end(active.plan) : (lifted[at] ?? success);
-      if (undone.ok) this.#active.end(active);
+      if (!undone.ok) return undone;
+      if ('aftermath' in active.kind)
+        this.#active.setAftermath(active, await active.kind.aftermath(active.plan, this.#options));
+      this.#active.end(active);
       return undone;
     });
     return firstFailure(await Promise.all(outcomes));
@@ -127,4 +128,9 @@ export class Healer {
     await this.#undoAlone(all.filter(({ kind }) => !kind.needsQuorum));
     await this.#undo(all.filter(({ kind }) => kind.needsQuorum));
   }
+}
+
+function healedLine({ id, command, aftermath }: FaultFacts): string {
+  const clauses = aftermath === undefined ? [] : [aftermath.summary, ...aftermath.gaps];
+  return [`${id} healed: \`${command}\` is undone`, ...clauses].join('; ');
 }

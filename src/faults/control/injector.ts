@@ -18,6 +18,8 @@ import { type Begun, replyOf } from './reply.ts';
 
 /** If a fault shows no effect within this time, its command returns anyway, and the supervisor keeps watching. */
 const effectTimeoutMs = 3_000;
+/** The command of an armed fault waits for at most this share of `--for`, so that a test can use the rest for requests. */
+const armedWaitShare = 1 / 3;
 /** Poll intervals for an effect. They start short, because most faults show within milliseconds. */
 const firstPollMs = 2;
 const earlyPollMs = 10;
@@ -96,7 +98,9 @@ export class Injector {
       return isSeen;
     };
     const observed = this.#observe(active, () => this.#poll(active, check).finally(() => polled.abort()));
-    const late = pause(kind.effectTimeoutMs ?? effectTimeoutMs, polled.signal);
+    const { forMs = Number.POSITIVE_INFINITY } = plan.command;
+    const timeoutMs = kind.effectTimeoutMs ?? effectTimeoutMs;
+    const late = pause(kind.isArmed ? Math.min(timeoutMs, forMs * armedWaitShare) : timeoutMs, polled.signal);
     const done = late.then(() => (polled.signal.aborted ? observed : success));
     if (kind.onProcess === 'silences' && kind.keepsDown?.(plan.command)) active.checked = done;
     if (plan.links !== undefined) active.checked = Promise.race([done, missed.promise]);

@@ -49,6 +49,6 @@ function outlasted({ plan: { isRemote, command }, facts, lifetime }: ActiveFault
 function unseen({ lifetime, kind }: ActiveFault, hint: string | null): string {
   if (hint !== null) return `no effect observed: ${hint}`;
   if (lifetime.signal.aborted) return 'healed before an effect was observed';
-  if (kind.isArmed) return 'armed';
-  return 'whyUnseen' in kind ? `no effect observed yet: ${kind.whyUnseen}` : 'no effect observed yet';
+  if ('whyUnseen' in kind) return `no effect observed yet: ${kind.whyUnseen}`;
+  return kind.isArmed ? 'armed' : 'no effect observed yet';
 }

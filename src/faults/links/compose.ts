@@ -26,6 +26,7 @@ function together(a: LinkRule, b: LinkRule): LinkRule {
     cut: cuts.length > 0,
     mode: cutModes.findLast((mode) => cuts.some((rule) => rule.mode === mode)) ?? 'hold',
     ...(b.refuses && { refuses: true }),
+    ...(b.isStale && { isStale: true }),
     ...(b.bytesPerSecond !== undefined && { bytesPerSecond: Math.min(b.bytesPerSecond, a.bytesPerSecond ?? Infinity) }),
     ...(b.cutAfterBytes !== undefined && { cutAfterBytes: Math.min(b.cutAfterBytes, a.cutAfterBytes ?? Infinity) }),
     delayMs: a.delayMs + b.delayMs,

@@ -17,7 +17,7 @@ export function defineLinkFault<C extends Command>(
     flaps: true,
     whyUnseen: 'there has been no traffic on these links',
     hint,
-    gaps,
+    gaps: relayGaps,
     admit: admitLinks,
     watch,
     apply: setLinks,
@@ -34,7 +34,7 @@ export function defineRelayFault<C extends Command>(
     ...kind,
     family: 'link',
     requires: ['relayed-link', ...(kind.requires ?? [])],
-    gaps,
+    gaps: relayGaps,
     admit({ links = [] }, tools) {
       const bypass = tools.links.bypass?.(links) ?? null;
       return bypass === null ? success : err(bypass);
@@ -47,7 +47,8 @@ export function admitLinks({ links: rules = [] }: Plan, { links }: LinkTools): O
   return firstFailure(unsupported.map(({ from }) => links.supports(from)));
 }
 
-async function gaps({ links: rules = [] }: Plan, { links }: LinkTools): Promise<readonly string[]> {
+/** Resolves to a clause for everything that a fault misses on its links through the relay. */
+export async function relayGaps({ links: rules = [] }: Plan, { links }: LinkTools): Promise<readonly string[]> {
   const relayed = rules.filter(({ isRelayed }) => isRelayed);
   return relayed.length === 0 ? [] : (links.gaps?.(relayed) ?? []);
 }

@@ -1,7 +1,7 @@
 /** The supervisor's handle on the calls in the relay: it arms faults, passes on their hits, and reads traces. */
 
 import type { Result } from '../../base/result.ts';
-import type { TlsFallback } from '../calls/recording.ts';
+import type { TlsFallback } from '../calls/tls-policies.ts';
 import type { CallFault, TracedCall } from '../model/call.ts';
 import type { EtcdUse } from '../model/etcd-use.ts';
 import type { Link } from '../model/link-backend.ts';
@@ -49,6 +49,11 @@ export class RelayCalls {
   /** Rejects if the relay has failed. */
   async tlsFallbacks(): Promise<readonly TlsFallback[]> {
     return valueOrThrow(await this.#proxy.ask('tlsFallbacks'));
+  }
+
+  /** Reads the requests of all later connections until their link has `hasWritten`. Rejects if the relay has failed. */
+  async watchForWrites(): Promise<void> {
+    valueOrThrow(await this.#proxy.ask('watchForWrites'));
   }
 
   /** Reads all later connections to these members for `etcdUses`. Rejects if the relay has failed. */

@@ -1,6 +1,7 @@
 /** The supervisor's side of the relay (`--links`): how processes enter the proxy, and which servers they call. */
 
 import { isHidden } from '../../base/system/proc.ts';
+import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import { localAddressesOf } from '../../supervisor/services/network.ts';
 import type { Service } from '../../supervisor/services/service.ts';
@@ -8,6 +9,8 @@ import type { Link, LinkObservation, LinkRule } from '../model/link-backend.ts';
 import { endsOf, namesOf, othersThan } from '../model/link-resolver.ts';
 import type { LiveParticipant } from '../model/live-state.ts';
 import type { ProcessHandle } from '../model/processes.ts';
+import { callsOn } from '../model/read-only-calls.ts';
+import type { Outcome } from '../model/tools.ts';
 import { drops } from '../proxy/link-policy.ts';
 import type { Call } from '../proxy/proxy.ts';
 import type { ProxyThread } from '../proxy/thread.ts';
@@ -58,6 +61,22 @@ export class Relay {
     const count = await this.#proxy.ask('silence', links);
     if (!count.ok) throw new Error(count.error);
     return count.value > 0;
+  }
+
+  /** See `RelayBackend.prepareStalePrimary`. */
+  prepareStalePrimary(tlsCallers: readonly string[]): Promise<Outcome> {
+    return this.#proxy.ask('prepareStalePrimary', tlsCallers);
+  }
+
+  /** See `RelayBackend.callsOn`. */
+  callsOn(links: readonly Link[]): readonly CallFacts[] {
+    return callsOn(links, this.#proxy.calls);
+  }
+
+  /** See `RelayBackend.freshCallsOn`. */
+  async freshCallsOn(links: readonly Link[]): Promise<readonly CallFacts[]> {
+    const calls = await this.#proxy.ask('calls');
+    return callsOn(links, calls.ok ? calls.value : this.#proxy.calls);
   }
 
   /** Resolves to the counters of the links that the relay has carried so far. */

@@ -1,6 +1,7 @@
 /** The definition of a fault kind: syntax, planning and execution. Only functions that take tools are impure. */
 import type { Fields } from '../../base/json-check.ts';
 import { ok, type Result } from '../../base/result.ts';
+import type { Aftermath } from '../../supervisor/observe/model.ts';
 import type { LinkRule } from './link-backend.ts';
 import type { ProcessHandle } from './processes.ts';
 import type { Requirement, Requires } from './requirements.ts';
@@ -41,7 +42,10 @@ export interface Verb<C extends Command> {
   readonly flags?: Flags;
   /** The fault stays until it is healed, and takes `--for`. Without this, it is over as soon as its steps are done. */
   readonly lasts?: true;
-  /** The fault waits for a call. Its command returns once it is armed, and a `Trigger` reports the effect. */
+  /**
+   * The effect may need a later request, so a step passes without it, and is judged at the heal. With `steps`, the command
+   * returns once the fault is armed, and a `Trigger` reports the effect.
+   */
   readonly isArmed?: true;
   /** The armed fault only postpones the one that it sets off. That one gets its `--for`, and both end together. */
   readonly defers?: true;
@@ -149,7 +153,7 @@ export interface Traits<C extends Command, Tools> {
   admit?(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Outcome;
   /** Resolves to a clause for everything that the fault misses. The clauses become a part of its text. */
   gaps?(plan: Plan<C>, tools: Tools): Promise<readonly string[]>;
-  /** The fault is over at once, but the connections that it has hit stay under its effect. */
+  /** The connections that the fault has hit stay under its effect after its end. */
   readonly staysInEffect?: true;
 }
 
@@ -206,6 +210,8 @@ export interface Immediate<C extends Command, Tools> {
   readonly whyUnseen?: string;
   /** Returns what keeps the fault from having any effect in this run, if that is known. */
   hint?(plan: Plan<C>, tools: Tools): string | null;
+  /** Called after `lift`. Never rejects. */
+  aftermath?(plan: Plan<C>, tools: Tools): Promise<Aftermath>;
 }
 
 /** A fault whose steps run concurrently with other faults. It observes its own effect, with its own timeouts. */

@@ -45,6 +45,8 @@ export interface LinkRule extends Link {
   readonly bytesPerSecond?: number;
   /** Each connection is reset when it would carry more than this under the rule. Only for the relay. */
   readonly cutAfterBytes?: number;
+  /** Connections between the two ends reach a read-only old primary, whichever end opens them. Only for the relay. */
+  readonly isStale?: true;
 }
 
 /** What was seen on one direction of one link since the run began. The counters only ever rise. */

@@ -29,6 +29,8 @@ export interface ProcessHandle {
   needs(): ReadonlySet<string>;
   /** Absent unless a container client of its newest instance has connected to an engine. */
   readonly containers?: ContainerHandle;
+  /** Whether its command or its variables show that it would refuse a PostgreSQL server without TLS. */
+  requiresTls?(): boolean;
   /** How often it has been started. */
   readonly starts: number;
   /** How clients reach it, if it is an etcd. */

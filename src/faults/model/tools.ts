@@ -8,7 +8,7 @@ import type { ReleaseName } from '../../etcd/releases.ts';
 import type { RestoreOptions, RestoreProblem } from '../../server/restore/restore.ts';
 import type { CommandKey } from '../../supervisor/config/clusters.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
-import type { MemberFacts } from '../../supervisor/observe/model.ts';
+import type { CallFacts, MemberFacts } from '../../supervisor/observe/model.ts';
 import type { CallFault } from './call.ts';
 import type { FileAim, FileCall, KeptPages } from './file-call.ts';
 import type { Link, LinkBackend, LinkRule } from './link-backend.ts';
@@ -41,6 +41,12 @@ export interface LinkTools {
 interface RelayBackend {
   /** Silences the open connections on these links for good. Resolves to whether there was any. */
   silence(links: readonly Link[]): Promise<boolean>;
+  /** Call this before a rule with `isStale` is set. `tlsCallers` keep their TLS. Fails if the relay has failed. */
+  prepareStalePrimary(tlsCallers: readonly string[]): Promise<Outcome>;
+  /** Returns the calls between the ends of these links. Their facts lag by some milliseconds. */
+  callsOn(links: readonly Link[]): readonly CallFacts[];
+  /** The same without the lag. Never rejects. */
+  freshCallsOn(links: readonly Link[]): Promise<readonly CallFacts[]>;
   readonly calls: { steps(fault: CallFault, links: readonly Link[]): Steps };
 }
 

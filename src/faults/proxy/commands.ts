@@ -3,7 +3,7 @@
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
-import type { TlsFallback } from '../calls/recording.ts';
+import type { TlsFallback } from '../calls/tls-policies.ts';
 import type { CallRule, TracedCall } from '../model/call.ts';
 import type { EtcdUse } from '../model/etcd-use.ts';
 import type { Link, LinkObservation, LinkRule } from '../model/link-backend.ts';
@@ -17,6 +17,10 @@ export interface ProxyCommands {
   probe(links: readonly Link[]): void;
   observed(): Promise<readonly LinkObservation[]>;
   silence(links: readonly Link[]): number;
+  prepareStalePrimary(tlsCallers: readonly string[]): Promise<void>;
+  /** Returns the current facts of all calls through the relay. */
+  calls(): readonly CallFacts[];
+  watchForWrites(): Promise<void>;
   addCallRule(rule: CallRule): void;
   removeCallRule(id: number): void;
   hideCredentials(values: readonly string[]): void;

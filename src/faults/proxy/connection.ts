@@ -7,6 +7,7 @@ import type { CallInterceptor, Wire } from '../calls/interceptor.ts';
 import type { Direction } from '../model/link-backend.ts';
 import { directions } from '../model/link-backend.ts';
 import type { EtcdUseReader } from '../protocols/http/etcd-use-reader.ts';
+import type { Opening } from '../protocols/opening.ts';
 import type { Gate } from './firewall.ts';
 import { Lane } from './lane.ts';
 import {
@@ -20,8 +21,10 @@ import {
   isReset,
   wholeLink,
 } from './link-policy.ts';
+import type { ConnectionSurvey } from './link-survey.ts';
 import { RequestSniffer } from './rafthttp/request-sniffer.ts';
 import { StreamResponse } from './rafthttp/stream-response.ts';
+import type { StaleConnection, StaleOptions } from './stale-connection.ts';
 
 export interface ConnectionOptions {
   /** Whether both ends are members. The rules then apply to Raft messages, not to all bytes. */
@@ -34,6 +37,9 @@ export interface ConnectionOptions {
   /** Absent if the calls on the connection are never counted. */
   readonly intercept?: ((wire: Wire) => CallInterceptor) | undefined;
   readonly etcdReader?: EtcdUseReader | undefined;
+  readonly survey?: ConnectionSurvey | undefined;
+  /** Present if the connection reaches a stale primary. The filter is nearer to the server than the interceptor. */
+  readonly makeStale?: ((send: StaleOptions['send']) => StaleConnection) | undefined;
   /** Called when both sockets have closed. */
   onClosed(): void;
 }
@@ -49,6 +55,8 @@ const silentRules: ConnectionRules = { up: dropAll, down: dropAll };
 
 export class Connection {
   readonly interceptor: CallInterceptor | null;
+  /** What the survey has found out about the connection. Null until then. */
+  opening: Opening | null = null;
   readonly #sockets: readonly [caller: Socket, server: Socket];
   readonly #options: ConnectionOptions;
   readonly #lanes: Readonly<Record<Direction, Lane>>;
@@ -56,6 +64,9 @@ export class Connection {
   readonly #requests: RequestSniffer | null;
   /** Null unless the server is sending a stream of Raft messages. */
   #response: StreamResponse | null = null;
+  /** Null once it needs no more chunks. */
+  #survey: ConnectionSurvey | null;
+  readonly #stale: StaleConnection | null;
   #kind: ConnectionKind;
   /** How many bytes each direction has carried under a rule with `cutAfterBytes`. */
   readonly #counted = { up: 0, down: 0 };
@@ -77,6 +88,11 @@ export class Connection {
     this.#kind = options.readsRaftHttp ? 'unknown' : 'opaque';
     this.#lanes = { up: this.#newLane('up', caller, server), down: this.#newLane('down', server, caller) };
     this.interceptor = options.intercept?.(this.#wire()) ?? null;
+    this.#survey = options.survey ?? null;
+    this.#stale =
+      options.makeStale?.((direction, bytes) =>
+        direction === 'up' ? this.#lanes.up.push([bytes]) : this.#receive('down', bytes),
+      ) ?? null;
     for (const socket of this.#sockets) {
       socket.once('close', () => {
         if (!this.#sockets.every(({ closed }) => closed)) return;
@@ -89,6 +105,10 @@ export class Connection {
 
   get etcdReader(): EtcdUseReader | undefined {
     return this.#options.etcdReader;
+  }
+
+  get serverSocket(): Socket {
+    return this.#sockets[1];
   }
 
   /** How many bytes have arrived from both sides. */
@@ -193,6 +213,7 @@ export class Connection {
       if (direction === 'up') {
         this.#hasCallerEnded = true;
         this.interceptor?.callerClosed();
+        this.#stale?.callerClosed();
       } else this.#response = null;
       if (incomplete !== undefined && incomplete.length > 0) lane.push([incomplete]);
       lane.end();
@@ -201,15 +222,15 @@ export class Connection {
       if (this.#isBroken[direction] || this.#isSilent) return;
       this.#bytes += chunk.length;
       this.etcdReader?.read(direction, chunk);
+      if (this.#survey?.(direction, chunk) === false) this.#survey = null;
       this.#awaitsAnswer = direction === 'up';
       const allowed = this.#allowed(direction, chunk);
       if (allowed.length < chunk.length) {
         this.#options.count(direction, 'hit', 1);
-        if (allowed.length > 0) lane.push([allowed]);
+        if (allowed.length > 0) lane.push([this.#stale?.filter(direction, allowed) ?? allowed]);
         this.#break(direction);
-      } else if (this.interceptor !== null) this.interceptor.push(direction, chunk);
-      else if (direction === 'up') this.#fromCaller(chunk);
-      else this.#fromServer(chunk);
+      } else if (this.#stale !== null && direction === 'down') this.#receive('down', this.#stale.filter('down', chunk));
+      else this.#receive(direction, chunk);
     });
     source.on('end', end);
     source.on('error', (error) => {
@@ -219,6 +240,14 @@ export class Connection {
       this.#passRefusal();
     });
     return lane;
+  }
+
+  /** Takes the bytes that the caller has sent, or that it is to get. */
+  #receive(direction: Direction, chunk: Buffer): void {
+    if (chunk.length === 0) return;
+    if (this.interceptor !== null) this.interceptor.push(direction, chunk);
+    else if (direction === 'up') this.#fromCaller(chunk);
+    else this.#fromServer(chunk);
   }
 
   #wire(): Wire {
@@ -279,7 +308,10 @@ export class Connection {
     if (lane.isClosed) return;
     if (carriesMessages(this.#kind, direction) || lane.isHeld)
       this.#options.count(direction, lane.isHit ? 'hit' : 'passed', messages);
-    lane.push(bytes);
+    const stale = direction === 'up' ? this.#stale : null;
+    lane.push(
+      stale === null ? bytes : bytes.map((chunk) => stale.filter('up', chunk)).filter(({ length }) => length > 0),
+    );
   }
 
   #passEnd(direction: Direction, source: Socket, target: Socket): void {

@@ -78,6 +78,11 @@ export function isDropping(rules: ConnectionRules): boolean {
   return (drops(rules.up) || drops(rules.down)) && !isReset('opaque', rules);
 }
 
+/** Whether new connections reach a read-only old primary. */
+export function isStale({ up, down }: ConnectionRules): boolean {
+  return up.isStale === true || down.isStale === true;
+}
+
 /** Whether nothing at all moves between the two. */
 function isSevered({ up, down }: ConnectionRules): boolean {
   return up.cut && down.cut;

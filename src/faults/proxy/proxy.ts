@@ -17,10 +17,14 @@ import type { WriteRecording } from '../calls/recording.ts';
 import type { EtcdUse } from '../model/etcd-use.ts';
 import type { Direction, Link, LinkObservation, LinkRule } from '../model/link-backend.ts';
 import { directions } from '../model/link-backend.ts';
+import { whyUnsupported } from '../model/read-only-calls.ts';
+import type { Opening } from '../protocols/opening.ts';
 import { Connection, type FarEnd } from './connection.ts';
 import type { EtcdClients } from './etcd-clients.ts';
 import type { Firewall, Gate } from './firewall.ts';
-import { type ConnectionRules, drops, isDropping, wholeLink } from './link-policy.ts';
+import { type ConnectionRules, drops, isDropping, isStale, wholeLink } from './link-policy.ts';
+import { LinkSurvey, type WriteDetectors } from './link-survey.ts';
+import type { StalePrimary } from './stale-primary.ts';
 
 /** Who opens connections, and to whom. */
 export interface Call {
@@ -50,6 +54,9 @@ interface Route extends Call {
   /** Every chunk needs these, so they are not looked up each time. */
   rules: ConnectionRules;
   readonly counters: Readonly<Record<Direction, Counter>>;
+  readonly survey: LinkSurvey;
+  /** The last `stale-primary`, which stays here after its heal. Null if there has been none. */
+  stalePrimary: StalePrimary | null;
 }
 
 /** What the relay needs to drop packets. */
@@ -82,12 +89,16 @@ export class LinkProxy {
   recording: WriteRecording | null = null;
   /** Null unless new connections to etcd are read. */
   etcdClients: EtcdClients | null = null;
+  /** Null unless new connections are read for `CallFacts.hasWritten`. */
+  writeDetectors: WriteDetectors | null = null;
+  /** While this is null, a rule with `isStale` has no effect. */
+  newStalePrimary: ((call: Call, onChange: () => void) => StalePrimary) | null = null;
   /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
   services: readonly Pick<Participant, 'name' | 'addresses'>[] = [];
   /** The processes that have containers, with the addresses of those. The last one to publish comes first. */
   published: LinkProxy['services'] = [];
 
-  /** `onCall` is invoked for each new call through the relay, and whenever the number of its connections changes. */
+  /** `onCall` is invoked for each new call through the relay, and whenever its facts change. */
   constructor(random: Random, onCall: (call: CallFacts) => void, max = connectionsMax) {
     this.#random = random;
     this.#onCall = onCall;
@@ -116,6 +127,7 @@ export class LinkProxy {
   setRules(rules: readonly LinkRule[]): Result<void, string> {
     this.#rules = new Map(rules.map((rule) => [keyOf(rule.from, rule.to), rule]));
     this.#settleHealed();
+    const freshRoutes = [...this.#routes.values()].filter(({ rules }) => !isStale(rules));
     for (const route of this.#routes.values()) route.rules = this.rulesOf(route);
     for (const closeRefusingPorts of this.#portClosers) closeRefusingPorts();
     const set = this.dropping?.firewall.set(this.#gates()) ?? ok(undefined);
@@ -125,6 +137,7 @@ export class LinkProxy {
       if (isInUse(route)) this.countCut(route);
       for (const connection of route.connections) connection.apply();
     }
+    for (const route of freshRoutes) if (isStale(route.rules)) this.#failOver(route);
     return set;
   }
 
@@ -206,6 +219,11 @@ export class LinkProxy {
     const route = this.#routeOf(call);
     const { connections, counters } = route;
     const hooks = call.isOnFabric ? null : this.callHooks;
+    const stale = isStale(route.rules) ? route.stalePrimary : null;
+    const onOpening = (opening: Opening) => {
+      connection.opening = opening;
+      if (isStale(route.rules)) route.stalePrimary?.noteOpening(opening, server);
+    };
     const connection: Connection = new Connection(caller, server, {
       readsRaftHttp: call.isOnFabric === true,
       random: this.#random,
@@ -216,6 +234,8 @@ export class LinkProxy {
           ? undefined
           : (wire) => new CallInterceptor(call, wire, hooks, this.recording?.recorderFor(call, server)),
       etcdReader: call.isOnFabric ? undefined : this.etcdClients?.readerFor(call.caller, call.server),
+      survey: call.isOnFabric ? undefined : route.survey.connect(this.writeDetectors, onOpening),
+      makeStale: stale === null ? undefined : (send) => stale.connect(caller, server, send),
       onClosed: () => {
         this.noteContact(call);
         if (connections.delete(connection)) this.#report(route);
@@ -264,6 +284,11 @@ export class LinkProxy {
     return [...this.#counters.values()].map((counter) => ({ ...counter }));
   }
 
+  /** Returns the facts of all calls through the relay. */
+  calls(): readonly CallFacts[] {
+    return [...this.#routes.values()].filter(({ isOnFabric }) => !isOnFabric).map(factsOf);
+  }
+
   /** Returns the calls with open connections through the relay, in descending order of bytes. */
   openCalls(): readonly Call[] {
     const bytesOf = ({ connections }: Route) => [...connections].reduce((sum, { bytes }) => sum + bytes, 0);
@@ -284,6 +309,22 @@ export class LinkProxy {
   /** Resets all connections. */
   close(): void {
     for (const { connections } of this.#routes.values()) for (const connection of connections) connection.reset();
+  }
+
+  /** Begins a `stale-primary`, and resets the connections that it can make read-only when they are opened again. */
+  #failOver(route: Route): void {
+    const stale = this.newStalePrimary?.(route, () => this.#report(route)) ?? null;
+    route.stalePrimary = stale;
+    if (stale === null) return;
+    // A connection that has sent nothing yet is taken for what the others on its link are.
+    const mayBeDatabase = whyUnsupported(factsOf(route)) === null;
+    for (const connection of route.connections) {
+      const { opening, serverSocket, isAbandoned } = connection;
+      if (isAbandoned) continue;
+      if (opening !== null) stale.noteOpening(opening, serverSocket);
+      if (opening === null ? mayBeDatabase : stale.canHit(opening, serverSocket)) connection.reset();
+    }
+    this.#report(route);
   }
 
   #gates(): readonly Gate[] {
@@ -332,15 +373,23 @@ export class LinkProxy {
     const counterOf = (from: string, to: string) =>
       this.#counterOf(isOnFabric ? { from, to } : { from, to, isRelayed: true });
     const counters = { up: counterOf(caller, server), down: counterOf(server, caller) };
-    const route: Route = { ...call, connections: new Set(), rules: this.rulesOf(call), counters };
+    const survey = new LinkSurvey(() => this.#report(route));
+    const rules = this.rulesOf(call);
+    const route: Route = { ...call, connections: new Set(), rules, counters, survey, stalePrimary: null };
     this.#routes.set(keyOf(caller, server), route);
+    if (isStale(rules)) this.#failOver(route);
     this.#report(route);
     return route;
   }
 
-  #report({ caller, server, isOnFabric, connections }: Route): void {
-    if (!isOnFabric) this.#onCall({ caller, server, connections: connections.size });
+  #report(route: Route): void {
+    if (!route.isOnFabric) this.#onCall(factsOf(route));
   }
+}
+
+function factsOf({ caller, server, connections, survey, stalePrimary }: Route): CallFacts {
+  const facts = { caller, server, connections: connections.size, ...survey.facts };
+  return stalePrimary === null ? facts : { ...facts, readOnly: stalePrimary.facts };
 }
 
 /** Whether the relay carries a connection on this route that both sides still have. */

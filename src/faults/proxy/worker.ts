@@ -4,6 +4,7 @@ import { parentPort } from 'node:worker_threads';
 import { invariant } from '../../base/assert.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import { CallLedger } from '../calls/ledger.ts';
+import { TlsPolicies } from '../calls/tls-policies.ts';
 import { Channel } from './channel.ts';
 import type { ProxyCommands, SupervisorCommands } from './commands.ts';
 import { Firewall } from './firewall.ts';
@@ -47,6 +48,8 @@ proxy.callHooks = {
   onHit: ({ id }, caller) => supervisor.ask('callHit', id, caller),
   onSpent: ({ id }) => void supervisor.ask('callRuleSpent', id),
 };
+/** Serves `stale-primary` in a run that records no writes. */
+const ownTls = new TlsPolicies([]);
 const socks = new SocksServer(proxy, password);
 const ports = new OwnPorts(proxy, warn);
 const tap = new Tap(proxy, ownerOfSocket, warn, (name) => void supervisor.ask('connectionMissed', name));
@@ -69,6 +72,17 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
       return proxy.observed();
     },
     silence: (links) => proxy.silence(links),
+    async prepareStalePrimary(tlsCallers) {
+      const { StalePrimary } = await import('./stale-primary.ts');
+      // A link that is known to require TLS must not fail a second time to show that.
+      const tls = proxy.recording?.tls ?? ownTls;
+      tls.callers = tlsCallers;
+      proxy.newStalePrimary = (call, onChange) => new StalePrimary(call, tls, onChange);
+    },
+    calls: () => proxy.calls(),
+    async watchForWrites() {
+      proxy.writeDetectors = (await import('../protocols/first-write.ts')).writeDetectorFor;
+    },
     addCallRule: (rule) => ledger.add(rule),
     removeCallRule: (id) => proxy.removeCallRule(id),
     hideCredentials(values) {
@@ -78,7 +92,7 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
       const { WriteRecording } = await import('../calls/recording.ts');
       proxy.recording = new WriteRecording(ledger, firstActionId, tlsCallers, comparesColumns);
     },
-    tlsFallbacks: () => proxy.recording?.tlsFallbacks ?? [],
+    tlsFallbacks: () => proxy.recording?.tls.fallbacks ?? [],
     startTrace: () => ledger.startTrace(),
     trace: () => ledger.trace(),
     async followEtcdClients(members) {

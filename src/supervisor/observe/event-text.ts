@@ -28,7 +28,7 @@ export function eventText(event: RunEvent): string {
     case 'fault-effective':
       return `fault ${event.id} is effective after ${durationText(event.afterMs)}`;
     case 'fault-healed':
-      return `fault ${event.id} is healed`;
+      return `fault ${event.id} is healed${event.aftermath === undefined ? '' : `: ${event.aftermath.summary}`}`;
     case 'member-started':
       return `${event.name} started as process ${event.pid}`;
     case 'member-exited':
@@ -62,5 +62,8 @@ export function ineffectiveWarnings(faults: readonly FaultFacts[]): readonly str
   const advice = 'send traffic over its links while it lasts';
   return faults
     .filter(({ effectiveMs, links }) => effectiveMs === null && links.length > 0)
-    .map(({ command }) => `\`${command}\` has ended without an observed effect, so it may prove nothing: ${advice}`);
+    .map(
+      ({ command, aftermath }) =>
+        `\`${command}\` has ended without an observed effect, so it may prove nothing: ${aftermath?.summary ?? advice}`,
+    );
 }

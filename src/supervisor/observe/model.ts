@@ -187,6 +187,54 @@ export interface CallFacts {
   readonly server: string;
   /** How many connections are open now. */
   readonly connections: number;
+  /** What the first bytes of the connections have shown. Absent until then. */
+  readonly protocol?: LinkProtocol;
+  /** Present if a connection has switched to TLS within PostgreSQL's or MySQL's protocol, which hides its writes. */
+  readonly isEncrypted?: true;
+  /**
+   * Present if the caller has sent a write to PostgreSQL, Redis or MySQL, or has run stored code there. That is observed
+   * only after `RelayCalls.watchForWrites`.
+   */
+  readonly hasWritten?: true;
+  /** What has come of the last `stale-primary` on the link, also after its heal. */
+  readonly readOnly?: ReadOnlyFacts | undefined;
+}
+
+/** `encrypted` is TLS from the first byte on. */
+export type LinkProtocol = 'postgres' | 'redis' | 'mysql' | 'other' | 'encrypted';
+
+/** The connections that `stale-primary` has made read-only. */
+export interface ReadOnlyFacts {
+  readonly connections: number;
+  /** How many of them are still open. */
+  readonly open: number;
+  /** The first error that a caller has got for a write. It contains nothing of the request but the name of its command. */
+  readonly error: string | null;
+  /** Why the fault has missed a connection, if it has. `whyMissed` in src/faults puts that into words. */
+  readonly obstacle?: ReadOnlyObstacle | undefined;
+}
+
+export const readOnlyObstacles = [
+  'mysql',
+  'other',
+  'encrypted',
+  'caller-requires-tls',
+  'server-requires-tls',
+  'remote-tls',
+  'parameter-not-taken',
+  'made-writable',
+  'unreadable',
+] as const;
+export type ReadOnlyObstacle = (typeof readOnlyObstacles)[number];
+
+/** What a fault has left behind at its heal. Only `stale-primary` has an aftermath. */
+export interface Aftermath {
+  /** For people. If the fault has had no effect, this names the cause. */
+  readonly summary: string;
+  /** The connections that the fault has missed, although it has had an effect on others. */
+  readonly gaps: readonly string[];
+  /** The sum over all links of the fault. */
+  readonly readOnly: ReadOnlyFacts;
 }
 
 /** A server outside the run that `clusterctl.yaml` declares. */
@@ -242,6 +290,8 @@ export interface FaultFacts {
   readonly bitMs?: number | null;
   /** When the supervisor heals the fault. Null if it needs an explicit heal. */
   readonly healsMs: number | null;
+  /** Present only once the fault is healed. */
+  readonly aftermath?: Aftermath;
 }
 
 /**
@@ -293,7 +343,13 @@ export type RunEvent =
     }
   | { readonly type: 'fault-injected'; readonly atMs: number; readonly fault: FaultFacts }
   | { readonly type: 'fault-effective'; readonly atMs: number; readonly id: string; readonly afterMs: number }
-  | { readonly type: 'fault-healed'; readonly atMs: number; readonly id: string; readonly command: string }
+  | {
+      readonly type: 'fault-healed';
+      readonly atMs: number;
+      readonly id: string;
+      readonly command: string;
+      readonly aftermath?: Aftermath | undefined;
+    }
   /** A member has started. */
   | { readonly type: 'member-started'; readonly atMs: number; readonly name: string; readonly pid: number }
   | {

@@ -185,7 +185,11 @@ export function eventSpans(event: RunEvent, nameOf: NameOf, isPreVote = false): 
     case 'fault-effective':
       return [sign, span(`${event.id} `, 'fault'), span(`effective after ${latencyText(event.afterMs)}`)];
     case 'fault-healed':
-      return [sign, span(`${event.id} `, 'fault'), span(`healed: ${printable(event.command)}`)];
+      return [
+        sign,
+        span(`${event.id} `, 'fault'),
+        span(`healed: ${printable(event.aftermath?.summary ?? event.command)}`),
+      ];
     case 'member-started':
       return [sign, span(`${printable(event.name)} started as process ${event.pid}`)];
     case 'member-exited': {

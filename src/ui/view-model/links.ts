@@ -89,8 +89,10 @@ function matrixLines(members: Observation['processes'], observation: Observation
 
 /** Returns a line for each caller, with its servers, their open connections, and the faults between them. */
 function callerLines({ calls = [], faults }: Observation, room: number): Line[] {
-  const serverSpans = ({ caller, server, connections }: CallFacts): Span[] => [
+  const serverSpans = ({ caller, server, connections, readOnly }: CallFacts): Span[] => [
     span(`  ${printable(server)} ×${connections}`, connections > 0 ? 'good' : 'dim'),
+    // These connections outlast their fault.
+    ...(readOnly === undefined || readOnly.open === 0 ? [] : [span(` (${readOnly.open} read-only)`, 'fault')]),
     ...faults
       .filter(({ links }) =>
         links.some(({ from, to }) => (from === caller && to === server) || (from === server && to === caller)),

@@ -65,6 +65,15 @@ function cuts(target: string, observation: Observation): readonly Choice[] {
       links: { type: 'member', target },
       messages: null,
     }),
+    ...callsOf(target, observation)
+      .filter(({ protocol }) => protocol === 'postgres' || protocol === 'redis')
+      .map(({ caller, server }) =>
+        fault(`Fail ${server} over: ${caller} reaches a stale primary`, {
+          type: 'stale-primary',
+          links: { type: 'links', links: [{ from: caller, to: server, bothWays: true }] },
+          messages: null,
+        }),
+      ),
   ];
 }
 

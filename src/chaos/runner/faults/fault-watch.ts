@@ -58,7 +58,7 @@ export class FaultWatch {
       this.#of(event.id).effective.resolve();
       this.#tell(event.id, (listener, record) => listener.onEffective?.(record));
     } else if (event.type === 'fault-healed') {
-      this.timeline.heal(event.id, this.#clock.monotonicMs(), event.atMs);
+      this.timeline.heal(event.id, this.#clock.monotonicMs(), event.atMs, event.aftermath);
       this.#of(event.id).healed.resolve();
       this.#tell(event.id, (listener, record) => record.heal && listener.onHealed?.(record, record.heal));
     }

@@ -131,9 +131,11 @@ export function isExcused(
 }
 
 /** Whether a fault that stops nothing excuses the probe, if it lies on the path of the probe's request. */
-function excusesOnPath({ harm, healsMs }: Fault, { check, limits, needs }: Probe): boolean {
+function excusesOnPath({ type, harm, healsMs }: Fault, { check, limits, needs }: Probe): boolean {
   // A limit on latency is a promise about slow dependencies, except for those that the probe says it needs.
   if (harm === 'slows') return limits.latency === null || needs !== undefined;
+  // No write can succeed until the heal.
+  if (type === 'stale-primary') return true;
   // A command checks results, and a lost response does not excuse a wrong result. Only resets with a duration do.
   if (harm === 'resets') return check.type !== 'exec' || healsMs !== null;
   return false;

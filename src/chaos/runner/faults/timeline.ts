@@ -6,7 +6,7 @@ import { listed } from '../../../base/english.ts';
 import type { Harm } from '../../../faults/model/kind.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
-import type { FaultFacts } from '../../../supervisor/observe/model.ts';
+import type { Aftermath, FaultFacts } from '../../../supervisor/observe/model.ts';
 import type { FaultPeriod, Span } from '../../result/result.ts';
 
 /** The longest retransmission timeout of Linux. */
@@ -107,20 +107,22 @@ export class FaultTimeline {
   }
 
   /** Ignores a fault that was never announced. */
-  heal(id: string, atMs: number, unixMs: number): void {
+  heal(id: string, atMs: number, unixMs: number, aftermath?: Aftermath): void {
     const record = this.#records.get(id);
     if (record === undefined) return;
     const backOffEndMs = atMs + backOffMs(record.fault, atMs - record.fromMs);
-    this.#records.set(id, { ...record, heal: { atMs, unixMs, backOffEndMs } });
+    const fault = { ...record.fault, ...(aftermath && { aftermath }) };
+    this.#records.set(id, { ...record, fault, heal: { atMs, unixMs, backOffEndMs } });
     this.#active.delete(id);
   }
 
   /** Active faults last until `nowMs`. */
   periods(nowMs: number): readonly FaultPeriod[] {
-    return this.records.map(({ fault: { type, command, text }, heal, ...start }) => ({
+    return this.records.map(({ fault: { type, command, text, aftermath }, heal, ...start }) => ({
       type,
       command,
       text,
+      ...(aftermath && { aftermath }),
       ...start,
       toMs: heal?.atMs ?? nowMs,
     }));

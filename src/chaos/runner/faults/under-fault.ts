@@ -61,8 +61,9 @@ export function lateSuccess(
   if (check === 'wait leader' && sole.length === clustersOf(now.processes).length) return null;
   const spared = [...sole, ...(sparesNamedMember ? members : [])];
   const expired = records.find((record) => {
-    const { healsMs, targets } = record.fault;
-    if (healsMs === null || isMeantToStop(record) || targets.some((target) => spared.includes(target))) return false;
+    const { healsMs, targets, staysInEffect } = record.fault;
+    if (healsMs === null || staysInEffect || isMeantToStop(record)) return false;
+    if (targets.some((target) => spared.includes(target))) return false;
     const endMs = endOf(record);
     return (record.fromMs <= fromMs || !mayBeLong) && fromMs < endMs && endMs <= toMs;
   });

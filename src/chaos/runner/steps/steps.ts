@@ -386,9 +386,12 @@ export class StepRunner {
       const hadEffect = !isArmed || (await this.#context.faults.effect(id)) !== null;
       const result = this.#results[at];
       if (result !== undefined) this.#results[at] = { ...result, endMs: this.#clock.monotonicMs() };
+      const { aftermath } = this.#context.faults.timeline.of(id)?.fault ?? {};
+      for (const gap of aftermath?.gaps ?? []) this.#context.qualify('partial-fault', gap, result?.line);
       // An armed fault passes its step before it has had an effect.
+      const missed = aftermath?.summary ?? 'no call was hit';
       if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
-        this.#note({ ...result, outcome: 'inconclusive', detail: `no call was hit: ${result.detail}` }, at);
+        this.#note({ ...result, outcome: 'inconclusive', detail: `${missed}: ${result.detail}` }, at);
       this.#lasting.delete(completed);
     });
     this.#lasting.add(completed);

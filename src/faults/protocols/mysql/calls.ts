@@ -7,9 +7,8 @@ import { connect, labelledBytesMax, quit } from '../operation.ts';
 import { remember } from '../remember.ts';
 import { batchCommands, execute, preparationOf, sqlOperation, statementCommands } from '../sql/calls.ts';
 import { inspectedBytesMax } from '../write-reader.ts';
-import { command, headerBytes, lastStatementId } from './packets.ts';
+import { command, headerBytes, lastStatementId, sslRequestBytes } from './packets.ts';
 
-const sslRequestBytes = 36;
 /** Where a packet has the id of its statement. */
 const [idOffset, idEnd] = [5, 9];
 const closeStatement = '\x05\0\0\0\x19';

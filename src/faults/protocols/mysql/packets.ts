@@ -4,6 +4,8 @@ import { FrameReader } from '../frame-reader.ts';
 export const headerBytes = 4;
 /** A packet of this size continues in the next one. */
 export const fullPacketBytes = headerBytes + 0xff_ffff;
+/** The size of the packet with which a caller switches to TLS. */
+export const sslRequestBytes = 36;
 export const command = {
   quit: 1,
   query: 3,

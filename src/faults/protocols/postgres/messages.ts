@@ -3,6 +3,14 @@
 export const headerBytes = 5;
 /** The major version in an SSLRequest, a GSSENCRequest and a CancelRequest. */
 export const negotiationVersion = 1234;
+/** The size of an SSLRequest and of a GSSENCRequest. No message before the login is shorter. */
+export const negotiationBytes = 8;
+
+/** Whether the bytes begin with an SSLRequest or a GSSENCRequest. */
+export function isEncryptionRequest(bytes: Buffer): boolean {
+  if (bytes.length < negotiationBytes) return false;
+  return bytes.readUInt32BE(0) === negotiationBytes && bytes.readUInt16BE(4) === negotiationVersion;
+}
 
 /** Whether the chunk begins with a StartupMessage of version 3, an SSLRequest, or a query. */
 export function isPostgres(chunk: Buffer): boolean {

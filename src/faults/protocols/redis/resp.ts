@@ -11,7 +11,7 @@ export interface RespValue {
   readonly items: RespValue[];
 }
 
-const [blobTypes, listTypes, pairTypes, lineTypes] = ['$=!', '*~>', '%|', '+-:_,#('];
+export const [blobTypes, listTypes, pairTypes, lineTypes] = ['$=!', '*~>', '%|', '+-:_,#('];
 const lineBytesMax = 64 * 1024;
 const depthMax = 64;
 /** What an item costs in addition to its text. */
@@ -64,6 +64,11 @@ export class RespReader {
     const items = (frame.match(/"[^"]*"|'[^']*'|\S+/g) ?? []).map((word) => scalar('$', word));
     return { type: '*', text: '', length: items.length, items };
   }
+}
+
+/** `text` is in Latin-1. */
+export function bulkString(text: string): string {
+  return `$${text.length}\r\n${text}\r\n`;
 }
 
 function measure(bytes: Buffer, start: number): FrameSize | 'incomplete' {

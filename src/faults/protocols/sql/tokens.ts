@@ -9,19 +9,24 @@ export interface Token {
   readonly text: string;
   /** The number of enclosing parentheses and brackets. Those of a pair are outside of it. */
   readonly depth: number;
+  /** Where the token begins and ends in the SQL, with its quotes. */
+  readonly start: number;
+  readonly end: number;
 }
 
 export type Tokens = readonly Token[];
 
 const verbatim = (quote: string) => `(?:${quote}[^${quote}]*${quote}?)+`;
 const escaped = (quote: string) => String.raw`(?:${quote}[^${quote}\\]*(?:\\.[^${quote}\\]*)*${quote}?)+`;
+/** In PostgreSQL, a string goes on in the next one if a line break is between them, and keeps its escapes. */
+const continuation = String.raw`[ \t\f]*(?:--[^\n\r]*)?[\n\r](?:[ \t\f\n\r]|--[^\n\r]*[\n\r])*`;
 
 function lexer(parts: Readonly<Record<'comment' | 'literal' | 'quoted' | 'parameter', string>>): RegExp {
   const { comment, literal, quoted, parameter } = parts;
-  const word = String.raw`[a-z_\x80-\xff][\w$\x80-\xff]*`;
+  const word = String.raw`[A-Za-z_\x80-\xff][\w$\x80-\xff]*`;
   return new RegExp(
     String.raw`([\0- ]+|${comment})|(${quoted})|(${parameter})|(${literal}|\d[\w.]*)|(${word})|/\*|.`,
-    'isy',
+    'sy',
   );
 }
 
@@ -36,8 +41,8 @@ function mysqlLexer(string: (quote: string) => string): RegExp {
 
 const lexers: Readonly<Record<Dialect, RegExp>> = {
   postgres: lexer({
-    comment: String.raw`--[^\n]*`,
-    literal: String.raw`e${escaped("'")}|${verbatim("'")}|(?<tag>\$\w*\$).*?(?:\k<tag>|$)`,
+    comment: String.raw`--[^\n\r]*`,
+    literal: String.raw`[Ee]${escaped("'")}(?:${continuation}${escaped("'")})*|${verbatim("'")}|(?<tag>\$[\w\x80-\xff]*\$).*?(?:\k<tag>|$)`,
     quoted: verbatim('"'),
     parameter: String.raw`\$\d+`,
   }),
@@ -55,18 +60,20 @@ export function tokenize(sql: string, dialect: Dialect): readonly Tokens[] {
   for (let found = pattern.exec(sql); found !== null; found = pattern.exec(sql)) {
     const [text, space, quoted, parameter, literal] = found;
     if (space) continue;
-    if (quoted) tokens.push({ type: 'quoted', text: text.slice(1, -1), depth });
-    else if (parameter)
-      tokens.push({ type: 'parameter', text: String(text === '?' ? parameters++ : Number(text.slice(1)) - 1), depth });
-    else if (literal) tokens.push({ type: 'literal', text, depth });
-    else if (found.at(-1)) tokens.push({ type: 'word', text: text.replace(/[A-Z]+/g, lowerCase), depth });
+    const [start, end] = [found.index, pattern.lastIndex];
+    if (quoted) tokens.push({ type: 'quoted', text: text.slice(1, -1), depth, start, end });
+    else if (parameter) {
+      const index = text === '?' ? parameters++ : Number(text.slice(1)) - 1;
+      tokens.push({ type: 'parameter', text: String(index), depth, start, end });
+    } else if (literal) tokens.push({ type: 'literal', text, depth, start, end });
+    else if (found.at(-1)) tokens.push({ type: 'word', text: text.replace(/[A-Z]+/g, lowerCase), depth, start, end });
     else if (text === '/*') pattern.lastIndex = nestedCommentEnd(sql, pattern.lastIndex);
     else if (text === ';' && depth === 0) {
       if (tokens.length > 0) statements.push(tokens);
       tokens = [];
     } else {
       if (')]'.includes(text)) depth--;
-      tokens.push({ type: 'symbol', text, depth });
+      tokens.push({ type: 'symbol', text, depth, start, end });
       if ('(['.includes(text)) depth++;
     }
   }

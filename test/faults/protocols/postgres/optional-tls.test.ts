@@ -35,7 +35,7 @@ it.each(['caller', 'server'])('TLS is kept on later connections when the %s requ
   if (requiredBy === 'server') play([[postgresLogin[0], postgres('E', 'C28000\0Mno pg_hba.conf entry\0\0')]]);
   interceptor.callerClosed();
   expect((await askForTls(relay)).isDeclined).toBe(false);
-  expect(relay.recording.tlsFallbacks).toEqual([{ caller: 'web', server: 'db', requiredBy }]);
+  expect(relay.recording.tls.fallbacks).toEqual([{ caller: 'web', server: 'db', requiredBy }]);
 });
 
 it.each([

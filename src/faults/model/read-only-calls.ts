@@ -1,0 +1,62 @@
+/** Says what `stale-primary` can do, and has done, to the calls that the relay has seen. Pure. */
+import { counted } from '../../base/english.ts';
+import { plainText } from '../../base/plain-text.ts';
+import type { Aftermath, CallFacts, ReadOnlyObstacle } from '../../supervisor/observe/model.ts';
+import type { Link } from './link-backend.ts';
+import { hasLink } from './link-resolver.ts';
+
+const withoutTls = 'connect without TLS for the test';
+
+const obstacleTexts: Readonly<Record<ReadOnlyObstacle, (caller: string, server: string) => string>> = {
+  mysql: (caller, server) =>
+    `${caller} talks to ${server} in MySQL's protocol, and only PostgreSQL and Redis can be made read-only`,
+  other: (caller, server) => `${caller} talks to ${server} in another protocol than that of PostgreSQL or Redis`,
+  encrypted: (caller, server) => `the connections from ${caller} to ${server} are encrypted: ${withoutTls}`,
+  'caller-requires-tls': (caller, server) =>
+    `${caller} requires TLS to ${server}: use sslmode=prefer or disable for the test`,
+  'server-requires-tls': (caller, server) =>
+    `${server} has refused the login of ${caller} without TLS: allow that login in pg_hba.conf for the test`,
+  'remote-tls': (caller, server) =>
+    `${caller} uses TLS to ${server}, and the relay declines TLS only on loopback: use sslmode=disable for the test`,
+  'parameter-not-taken': (caller, server) =>
+    `${server} has not taken default_transaction_read_only from the login of ${caller}, as with a connection pooler: connect to PostgreSQL itself for the test`,
+  'made-writable': (caller, server) =>
+    `${caller} has turned default_transaction_read_only off on ${server} in a way that the relay cannot see, as in a function`,
+  unreadable: (caller, server) => `the relay could not read a connection from ${caller} to ${server} to its end`,
+};
+
+/** Returns the calls between the ends of these links, whichever end has opened the connections. */
+export function callsOn(links: readonly Link[], calls: readonly CallFacts[]): readonly CallFacts[] {
+  return calls.filter(
+    ({ caller, server }) =>
+      hasLink(links, { from: caller, to: server }) || hasLink(links, { from: server, to: caller }),
+  );
+}
+
+/** Returns why the protocol of a call rules out read-only connections, or null if it does not, or is still unknown. */
+export function whyUnsupported({ caller, server, protocol }: CallFacts): string | null {
+  if (protocol === undefined || protocol === 'postgres' || protocol === 'redis') return null;
+  return obstacleTexts[protocol](caller, server);
+}
+
+/** Returns why the last `stale-primary` has missed connections of this call, or null if it has missed none. */
+export function whyMissed(call: CallFacts): string | null {
+  const obstacle = call.readOnly?.obstacle;
+  return obstacle === undefined ? whyUnsupported(call) : obstacleTexts[obstacle](call.caller, call.server);
+}
+
+/** Sums up the last `stale-primary` on these calls. `whyUnused` is the cause if no call knows a better one. */
+export function aftermathOf(calls: readonly CallFacts[], whyUnused: string): Aftermath {
+  const all = calls.flatMap(({ readOnly }) => readOnly ?? []);
+  const connections = all.reduce((sum, facts) => sum + facts.connections, 0);
+  const open = all.reduce((sum, facts) => sum + facts.open, 0);
+  const error = all.find((facts) => facts.error !== null)?.error ?? null;
+  const gaps = calls.flatMap((call) => whyMissed(call) ?? []);
+  const readOnly = { connections, open, error };
+  if (connections === 0)
+    return { summary: `no connection was made read-only: ${gaps.join('; ') || whyUnused}`, gaps: [], readOnly };
+
+  const made = `${counted(connections, 'connection')} became read-only, of which ${open} ${open === 1 ? 'is' : 'are'} still open`;
+  const refused = error === null ? 'no write was refused so far' : `the first error was: ${plainText(error)}`;
+  return { summary: `${made}; ${refused}`, gaps, readOnly };
+}

@@ -1,0 +1,212 @@
+/**
+ * Rewrites the SQL to which a hot standby responds differently than a read-only session of a primary. Only keywords and
+ * names are replaced, so every literal and comment reaches the server as it is. Pure.
+ *
+ * A statement that a standby refuses becomes a `SET` of a parameter that does not exist. So the server itself fails at
+ * that point, aborts the transaction and skips the rest of a pipeline. `refusalIn` finds the parameter in its error.
+ */
+import { is, isName, type Token, type Tokens, tokenize } from '../sql/tokens.ts';
+
+export interface StandbyError {
+  /** The SQLSTATE. */
+  readonly code: string;
+  readonly message: string;
+}
+
+/** Replaces the text from `start` up to `end`. */
+interface Edit {
+  readonly start: number;
+  readonly end: number;
+  readonly text: string;
+}
+
+const duringRecovery = (command: string) => ({ code: '25006', message: `cannot execute ${command} during recovery` });
+const refusals = {
+  'read-write': { code: '0A000', message: 'cannot set transaction read-write mode during recovery' },
+  serializable: { code: '0A000', message: 'cannot use serializable mode in a hot standby' },
+  listen: duringRecovery('LISTEN'),
+  notify: duringRecovery('NOTIFY'),
+} as const satisfies Record<string, StandbyError>;
+type Refusal = keyof typeof refusals;
+
+/** The server's log shows this name. It must not have a dot, because anybody may set a parameter with a dot. */
+const refusingParameter = (refusal: string) => `clusterctl stale-primary refuses ${refusal}`;
+
+/** The parameter that keeps the session read-only. */
+export const readOnlyParameter = 'default_transaction_read_only';
+/** Turns that parameter's name into one that can be set without any effect. */
+const harmlessPrefix = 'clusterctl.';
+
+const standbySettings: ReadonlyMap<string, string> = new Map([
+  ['in_hot_standby', 'on'],
+  [readOnlyParameter, 'off'],
+]);
+
+/** SQL without any of these words needs no change. */
+const trigger = /write|serializable|listen|notify|read_only|in_recovery|in_hot_standby/i;
+/** Other statements allow no subquery in their expressions, or fail as writes anyway. */
+const queryVerbs = ['select', 'with', 'values', '(', 'prepare', 'declare', 'explain', 'copy'];
+
+/** `sql` is in Latin-1, one character for each byte. */
+export function standbySql(sql: string): string {
+  if (!trigger.test(sql)) return sql;
+  let [result, copied] = ['', 0];
+  for (const { start, end, text } of tokenize(sql, 'postgres').flatMap(editsOf)) {
+    result += sql.slice(copied, start) + text;
+    copied = end;
+  }
+  return result + sql.slice(copied);
+}
+
+/** Returns the standby's error if this message of the server is about a statement that `standbySql` has refused. */
+export function refusalIn(message: string): StandbyError | undefined {
+  return Object.entries(refusals).find(([name]) => message.includes(refusingParameter(name)))?.[1];
+}
+
+/** The edits are in the order of the text. */
+function editsOf(statement: Tokens): readonly Edit[] {
+  const [verb, second] = statement;
+  if (is(verb, 'listen')) return refused(statement, 'listen');
+  if (is(verb, 'notify')) return refused(statement, 'notify');
+  if (is(verb, 'begin', 'start')) return transactionEdits(statement);
+  if (is(verb, 'set')) return setEdits(statement);
+  if (is(verb, ...queryVerbs)) return callEdits(statement);
+
+  const setting = is(verb, 'show') && statement.length === 2 ? standbySettings.get(nameOf(second)) : undefined;
+  return verb === undefined || setting === undefined ? [] : [replaced(verb, `SELECT '${setting}'::text AS `)];
+}
+
+/** Literals stay, as further values of the `SET`. */
+function refused(statement: Tokens, refusal: Refusal): readonly Edit[] {
+  return statement.map((token, at) => {
+    if (at === 0) return replaced(token, `SET "${refusingParameter(refusal)}" TO 0 `);
+    return token.type === 'literal' ? inserted(token.start, ',') : replaced(token, ' ');
+  });
+}
+
+/** For a statement with transaction modes. The server applies them in their order. */
+function transactionEdits(statement: Tokens): readonly Edit[] {
+  const mode = statement.find((token, at) => is(token, 'serializable') || isReadWrite(statement, at));
+  return mode === undefined ? [] : refused(statement, is(mode, 'write') ? 'read-write' : 'serializable');
+}
+
+function isReadWrite(statement: Tokens, at: number): boolean {
+  return is(statement[at], 'write') && is(statement[at - 1], 'read');
+}
+
+/** A standby accepts a writable default for later transactions, and ignores it. */
+function setEdits(statement: Tokens): readonly Edit[] {
+  const [subject, , value] = statement.slice(is(statement[1], 'session', 'local') ? 2 : 1);
+  if (subject === undefined) return [];
+  if (is(subject, 'transaction')) return transactionEdits(statement);
+  if (is(subject, 'characteristics'))
+    return statement.flatMap((token, at) => (isReadWrite(statement, at) ? replaced(token, 'ONLY') : []));
+  if (nameOf(subject) === readOnlyParameter) return [inserted(subject.start, ` ${harmlessPrefix}`)];
+
+  const isOff = /^(?:f(?:a(?:l(?:se?)?)?)?|no?|off?|0)$/.test(plainValueOf(value));
+  return nameOf(subject) === 'transaction_read_only' && isOff ? refused(statement, 'read-write') : [];
+}
+
+/** Changes the calls of built-in functions that reveal the server's role, or that would make the session writable. */
+function callEdits(statement: Tokens): readonly Edit[] {
+  const edits: Edit[] = [];
+  /** Whether a comma at each depth separates the items of a FROM clause. */
+  const isInFrom: boolean[] = [];
+  for (const [at, token] of statement.entries()) {
+    const beginsFrom = is(token, 'from', 'join') && !is(statement[at - 1], 'distinct');
+    if (beginsFrom || is(token, ...clausesAfterFrom)) isInFrom[token.depth] = beginsFrom;
+    if (is(token, '(', '[')) isInFrom[token.depth + 1] = false;
+
+    const call = builtInCallAt(statement, at);
+    if (call === null) continue;
+    const isTable = isInFrom[token.depth] === true && is(call.before, 'from', 'join', 'lateral', ',');
+    edits.push(...editsOfCall(call, isTable));
+  }
+  return edits;
+}
+
+const clausesAfterFrom = ['select', 'where', 'group', 'having', 'window', 'order', 'limit', 'returning', 'values'];
+
+interface Call {
+  readonly name: string;
+  /** The function's name, with its schema if there is one. */
+  readonly nameTokens: Tokens;
+  readonly before: Token | undefined;
+  /** The first tokens after the opening parenthesis. */
+  readonly following: Tokens;
+}
+
+/** Returns null unless a call begins with this name, and may be one of a function in pg_catalog. */
+function builtInCallAt(statement: Tokens, at: number): Call | null {
+  if (!isName(statement[at]) || !is(statement[at + 1], '(')) return null;
+  const hasSchema = is(statement[at - 1], '.');
+  if (hasSchema && nameOf(statement[at - 2]) !== 'pg_catalog') return null;
+  const first = hasSchema ? at - 2 : at;
+  return {
+    name: nameOf(statement[at]),
+    nameTokens: statement.slice(first, at + 1),
+    before: statement[first - 1],
+    following: statement.slice(at + 2, at + 8),
+  };
+}
+
+function editsOfCall(call: Call, isTable: boolean): readonly Edit[] {
+  const { name, following } = call;
+  const [argument] = following;
+  if (name === 'pg_is_in_recovery' && is(argument, ')')) return answered(call, 'true', 'boolean', isTable);
+  if (argument?.type !== 'literal') return [];
+
+  const parameter = plainValueOf(argument);
+  if (name === 'set_config' && parameter === readOnlyParameter)
+    return [inserted(argument.start, `'${harmlessPrefix}' || `)];
+  const setting = name === 'current_setting' ? standbySettings.get(parameter) : undefined;
+  return setting === undefined ? [] : answered(call, `'${setting}'`, 'text', isTable);
+}
+
+/**
+ * Wraps a call in an expression with this value. Callers read the column by the function's name, which a subquery
+ * keeps. In a FROM clause, a `CAST` behaves as a function does, and takes the function's name as its alias.
+ */
+function answered(
+  { name, nameTokens: [first], following }: Call,
+  value: string,
+  type: string,
+  isTable: boolean,
+): Edit[] {
+  const closingAt = following.findIndex((token) => is(token, ')'));
+  const closing = following[closingAt];
+  const hasPlainArguments = !following.slice(0, closingAt).some((token) => is(token, '('));
+  if (first === undefined || closing?.depth !== first.depth || !hasPlainArguments) return [];
+
+  const subquery = `(SELECT ${value}::${type} AS ${name} FROM `;
+  if (!isTable) return [inserted(first.start, subquery), inserted(closing.end, ')')];
+  const next = following[closingAt + 1];
+  const hasAlias = isName(next) && !is(next, ...wordsAfterTable);
+  return [
+    inserted(first.start, ` CAST(${subquery}`),
+    inserted(closing.end, `) AS ${type})${hasAlias ? '' : ` ${name} `}`),
+  ];
+}
+
+const wordsAfterTable = [
+  ...clausesAfterFrom,
+  ...'cross except fetch for full inner intersect join left natural offset on right union using with'.split(' '),
+];
+
+/** The names of parameters are not case-sensitive, even in quotes. Empty unless the token is a name. */
+function nameOf(token: Token | undefined): string {
+  return isName(token) ? plainValueOf(token) : '';
+}
+
+/** Returns a word, a number or a simple string in lower case, and without quotes. */
+function plainValueOf(token: Token | undefined): string {
+  return token?.text.toLowerCase().replace(/^'(.*)'$/, '$1') ?? '';
+}
+
+function replaced({ start, end }: Token, text: string): Edit {
+  return { start, end, text };
+}
+
+function inserted(at: number, text: string): Edit {
+  return { start: at, end: at, text };
+}

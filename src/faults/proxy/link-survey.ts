@@ -1,0 +1,67 @@
+/** What the connections between one caller and one server reveal: their protocol, and whether the caller writes. Pure. */
+import type { CallFacts, LinkProtocol } from '../../supervisor/observe/model.ts';
+import type { Direction } from '../model/link-backend.ts';
+import type { WriteDetector } from '../protocols/first-write.ts';
+import { type Opening, OpeningReader } from '../protocols/opening.ts';
+
+export type SurveyFacts = Pick<CallFacts, 'protocol' | 'isEncrypted' | 'hasWritten'>;
+
+/** Reads a chunk of one connection. Returns false once it needs no further chunks, which keeps it off the hot path. */
+export type ConnectionSurvey = (direction: Direction, chunk: Buffer) => boolean;
+
+export type WriteDetectors = (protocol: LinkProtocol) => WriteDetector | null;
+
+/** If a server has several protocols, as a database with a port for metrics does, the last of these is reported. */
+const protocolOrder: readonly (LinkProtocol | undefined)[] = [
+  undefined,
+  'other',
+  'encrypted',
+  'mysql',
+  'redis',
+  'postgres',
+];
+
+export class LinkSurvey {
+  readonly #onChange: () => void;
+  #facts: SurveyFacts = {};
+
+  /** `onChange` is called after each change of `facts`. */
+  constructor(onChange: () => void) {
+    this.#onChange = onChange;
+  }
+
+  get facts(): SurveyFacts {
+    return this.#facts;
+  }
+
+  /** Without `detectors`, the survey ends with the opening. With them, it ends with the first write on the link. */
+  connect(detectors: WriteDetectors | null, onOpening: (opening: Opening) => void): ConnectionSurvey {
+    const reader = new OpeningReader();
+    /** The caller's chunks up to the opening, which takes only some bytes. */
+    const requests: Buffer[] = [];
+    let detector: WriteDetector | null = null;
+    return (direction, chunk) => {
+      if (direction === 'up') requests.push(chunk);
+      if (detector === null) {
+        const opening = reader.read(direction, chunk);
+        if (opening === null) return true;
+        this.#noteOpening(opening);
+        onOpening(opening);
+        detector = opening.isEncrypted ? null : (detectors?.(opening.protocol) ?? null);
+      }
+      if (detector === null || this.#facts.hasWritten) return false;
+      if (requests.splice(0).some(detector)) this.#update({ hasWritten: true });
+      return true;
+    };
+  }
+
+  #noteOpening({ protocol, isEncrypted }: Opening): void {
+    if (protocolOrder.indexOf(protocol) > protocolOrder.indexOf(this.#facts.protocol)) this.#update({ protocol });
+    if (isEncrypted && !this.#facts.isEncrypted) this.#update({ isEncrypted });
+  }
+
+  #update(change: SurveyFacts): void {
+    this.#facts = { ...this.#facts, ...change };
+    this.#onChange();
+  }
+}

@@ -1,0 +1,69 @@
+/** One `stale-primary` between one caller and one server: which connections it resets, and what has come of it. */
+import type { Socket } from 'node:net';
+import type { ReadOnlyFacts, ReadOnlyObstacle } from '../../supervisor/observe/model.ts';
+import type { TlsPolicies } from '../calls/tls-policies.ts';
+import type { Opening } from '../protocols/opening.ts';
+import { StaleConnection, type StaleOptions, tlsObstacles } from './stale-connection.ts';
+
+export class StalePrimary {
+  readonly #ends: StaleOptions['ends'];
+  readonly #tls: TlsPolicies;
+  readonly #onChange: () => void;
+  #facts: ReadOnlyFacts = { connections: 0, open: 0, error: null };
+
+  /** `onChange` is called after each change of `facts`. */
+  constructor(ends: StaleOptions['ends'], tls: TlsPolicies, onChange: () => void) {
+    this.#ends = ends;
+    this.#tls = tls;
+    this.#onChange = onChange;
+  }
+
+  /** These go on changing after the heal, as long as a read-only connection is open. */
+  get facts(): ReadOnlyFacts {
+    return this.#facts;
+  }
+
+  /** Whether a connection with this opening would be read-only if it were opened again. Only such connections are reset. */
+  canHit(opening: Opening, serverSocket: Socket): boolean {
+    return opening.protocol !== 'other' && this.#obstacleOf(opening, serverSocket) === null;
+  }
+
+  /** Records why the fault misses a connection with this opening, if it does. */
+  noteOpening(opening: Opening, serverSocket: Socket): void {
+    const obstacle = this.#obstacleOf(opening, serverSocket);
+    if (obstacle !== null) this.#noteObstacle(obstacle);
+  }
+
+  /** `other` is no obstacle here, because a database may have a second port, as for its metrics. */
+  #obstacleOf({ protocol, isEncrypted }: Opening, serverSocket: Socket): ReadOnlyObstacle | null {
+    if (protocol === 'mysql' || protocol === 'encrypted') return protocol;
+    const reason = isEncrypted ? this.#tls.whyKept(this.#ends, serverSocket) : null;
+    return reason === null ? null : tlsObstacles[reason];
+  }
+
+  /** Returns the filter of a new connection. */
+  connect(callerSocket: Socket, serverSocket: Socket, send: StaleOptions['send']): StaleConnection {
+    const listener: StaleOptions['listener'] = {
+      onReadOnly: () => {
+        this.#update({ connections: this.#facts.connections + 1 });
+        if (callerSocket.closed) return;
+        this.#update({ open: this.#facts.open + 1 });
+        callerSocket.once('close', () => this.#update({ open: this.#facts.open - 1 }));
+      },
+      onError: (error) => {
+        if (this.#facts.error === null) this.#update({ error });
+      },
+      onObstacle: (obstacle) => this.#noteObstacle(obstacle),
+    };
+    return new StaleConnection({ ends: this.#ends, callerSocket, serverSocket, tls: this.#tls, listener, send });
+  }
+
+  #noteObstacle(obstacle: ReadOnlyObstacle): void {
+    if (this.#facts.obstacle === undefined) this.#update({ obstacle });
+  }
+
+  #update(change: Partial<ReadOnlyFacts>): void {
+    this.#facts = { ...this.#facts, ...change };
+    this.#onChange();
+  }
+}
