@@ -16,6 +16,8 @@ tools() {
   apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 redis-server gcc libc6-dev || return
   # The store of the guide to your own Raft is built on this.
   apt python3-pysyncobj || return
+  # `stale-primary` is compared with a real standby, through these clients.
+  apt postgresql python3-psycopg python3-redis openssl || return
   # These count syncs, imitate macOS and slim images, and try the completion.
   apt strace procps lsof iproute2 busybox-static zsh fish || return
   # `clusterctl init` is compared with this.

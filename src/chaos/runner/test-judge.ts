@@ -5,9 +5,11 @@
 
 import type { Clock } from '../../base/ports.ts';
 import { type Qualifier, qualifier, qualifiersOf } from '../../base/qualifier.ts';
+import { aftermathOf, callsOn } from '../../faults/model/read-only-calls.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
+import type { Aftermath, FaultFacts } from '../../supervisor/observe/model.ts';
 import { runClock } from '../clock.ts';
 import type { Span } from '../result/result.ts';
 import { Crashes, type WatchedRun } from './crashes/crashes.ts';
@@ -123,8 +125,16 @@ export class TestJudge {
       () => null,
     );
     const effectMs = await Promise.race([this.#faults.effect(fault.id), late]).finally(() => seen.abort());
-    if (effectMs === null) return qualifiersOf('no-effect', ineffectiveWarnings([fault]));
-    return [...idleCuts, ...qualifiersOf('partial-fault', fault.aftermath?.gaps ?? [])];
+    const aftermath = this.#aftermathOf(fault);
+    if (effectMs === null)
+      return qualifiersOf('no-effect', ineffectiveWarnings([{ ...fault, ...(aftermath && { aftermath }) }]));
+    return [...idleCuts, ...qualifiersOf('partial-fault', aftermath?.gaps ?? [])];
+  }
+
+  /** A test may end without healing its fault. */
+  #aftermathOf({ type, links, aftermath }: FaultFacts): Aftermath | undefined {
+    if (aftermath !== undefined || type !== 'stale-primary') return aftermath;
+    return aftermathOf(callsOn(links, this.#run.observer.observation().calls ?? []));
   }
 
   /** A fault may be announced after the exit that it has caused, so crashes are judged only at the end. */

@@ -85,12 +85,8 @@ export const stalePrimary: FaultKind<StalePrimaryCommand> = {
     return reasons.length > 0 && reasons.length === calls.length ? reasons.join('; ') : whyNotRelayed(links, tools);
   },
 
-  async aftermath({ links = [] }, tools) {
-    const whyUnused =
-      whyNotRelayed(links, tools) ??
-      'the application has not connected while the fault lasted, so send it a request meanwhile';
-    return aftermathOf(await relayOf(tools).freshCallsOn(links), whyUnused);
-  },
+  aftermath: async ({ links = [] }, tools) =>
+    aftermathOf(await relayOf(tools).freshCallsOn(links), whyNotRelayed(links, tools)),
 };
 
 /** Refuses the fault if it is known to have no effect, before it resets anything. */

@@ -45,16 +45,20 @@ export function whyMissed(call: CallFacts): string | null {
   return obstacle === undefined ? whyUnsupported(call) : obstacleTexts[obstacle](call.caller, call.server);
 }
 
-/** Sums up the last `stale-primary` on these calls. `whyUnused` is the cause if no call knows a better one. */
-export function aftermathOf(calls: readonly CallFacts[], whyUnused: string): Aftermath {
+/** Sums up the last `stale-primary` on these calls. `whyNotRelayed` says why their traffic bypasses the relay, if it does. */
+export function aftermathOf(calls: readonly CallFacts[], whyNotRelayed: string | null = null): Aftermath {
   const all = calls.flatMap(({ readOnly }) => readOnly ?? []);
   const connections = all.reduce((sum, facts) => sum + facts.connections, 0);
   const open = all.reduce((sum, facts) => sum + facts.open, 0);
   const error = all.find((facts) => facts.error !== null)?.error ?? null;
   const gaps = calls.flatMap((call) => whyMissed(call) ?? []);
   const readOnly = { connections, open, error };
-  if (connections === 0)
-    return { summary: `no connection was made read-only: ${gaps.join('; ') || whyUnused}`, gaps: [], readOnly };
+  if (connections === 0) {
+    const cause =
+      gaps.join('; ') ||
+      (whyNotRelayed ?? 'the application has not connected, so send it a request while the fault lasts');
+    return { summary: `no connection was made read-only: ${cause}`, gaps: [], readOnly };
+  }
 
   const made = `${counted(connections, 'connection')} became read-only, of which ${open} ${open === 1 ? 'is' : 'are'} still open`;
   const refused = error === null ? 'no write was refused so far' : `the first error was: ${plainText(error)}`;

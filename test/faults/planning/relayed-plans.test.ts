@@ -37,6 +37,7 @@ it.each([
   ['partition --isolate web.2', 'web.2: web.2>etcd1 web.2>etcd2 web.2>db etcd1>web.2 etcd2>web.2 db>web.2'],
   ['partition --isolate etcd1', 'etcd1: etcd1>etcd2 etcd2>etcd1'],
   ['pause used-by:web.1', 'etcd2: '],
+  ['stale-primary --member web.2', 'web.2,db: web.2>db db>web.2'],
 ])('%s hits %s', (words, expected) => {
   expect(planned(words)).toBe(expected);
 });
@@ -48,6 +49,8 @@ it.each([
   ['partition --link client=db', /^client and db have no link/],
   ['partition --isolate etcd', /^etcd means several members/],
   ['rate 1K', /works only on links through the relay/],
+  ['stale-primary --link web.1=etcd', /only on PostgreSQL and Redis, not on etcd/],
+  ['stale-primary db', /name the links, as in --link web=db or --member db/],
   ['cut-after 0 --member etcd1', /works only on links through the relay/],
   ['rate 0 --member db', /invalid rate 0/],
   ['kill client', /^there is no process client/],

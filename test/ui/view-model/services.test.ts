@@ -17,7 +17,10 @@ const withoutRelay: Observation = {
     { name: 'cache', address: 'localhost:6379', isUp: false, error: 'connection refused' },
   ],
 };
-const stack: Observation = { ...withoutRelay, calls: [{ caller: 'web', server: 'db', connections: 1 }] };
+const stack: Observation = {
+  ...withoutRelay,
+  calls: [{ caller: 'web', server: 'db', connections: 1, protocol: 'postgres' }],
+};
 const textOf = (line: Line) => line.map(({ text }) => text).join('');
 
 it('lists observed ports, and services with their state', () => {
@@ -36,9 +39,14 @@ it('keeps a service that is down in view on a short screen', () => {
 it('offers every link fault of the relay, as a command that parses to the same fault', () => {
   const actions = allRelayChoices(stack).map(({ action }) => action);
   expect(new Set(actions.map(({ fault }) => fault?.type))).toEqual(
-    new Set(['partition', 'delay', 'rate', 'cut-after', 'silence', 'call']),
+    new Set(['partition', 'delay', 'rate', 'cut-after', 'silence', 'stale-primary', 'call']),
   );
   for (const { words, fault } of actions) expect(parseFault(words.slice(1))).toEqual({ ok: true, value: fault });
+});
+
+it('offers no stale primary on a link with another protocol', () => {
+  const calls = [{ caller: 'web', server: 'db', connections: 1, protocol: 'mysql' } as const];
+  expect(allRelayChoices({ ...stack, calls }).map(({ action }) => action.fault?.type)).not.toContain('stale-primary');
 });
 
 it('says why a key does not work on a service', () => {

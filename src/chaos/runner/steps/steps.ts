@@ -386,7 +386,7 @@ export class StepRunner {
       const hadEffect = !isArmed || (await this.#context.faults.effect(id)) !== null;
       const result = this.#results[at];
       if (result !== undefined) this.#results[at] = { ...result, endMs: this.#clock.monotonicMs() };
-      const { aftermath } = this.#context.faults.timeline.of(id)?.fault ?? {};
+      const aftermath = isArmed ? this.#context.faults.timeline.of(id)?.fault.aftermath : undefined;
       for (const gap of aftermath?.gaps ?? []) this.#context.qualify('partial-fault', gap, result?.line);
       // An armed fault passes its step before it has had an effect.
       const missed = aftermath?.summary ?? 'no call was hit';
