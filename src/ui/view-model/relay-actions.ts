@@ -68,7 +68,7 @@ function cuts(target: string, observation: Observation): readonly Choice[] {
     ...callsOf(target, observation)
       .filter(({ protocol }) => protocol === 'postgres' || protocol === 'redis')
       .map(({ caller, server }) =>
-        fault(`Fail ${server} over: ${caller} reaches a stale primary`, {
+        fault(`Stale primary ${caller} → ${server}`, {
           type: 'stale-primary',
           links: { type: 'links', links: [{ from: caller, to: server, bothWays: true }] },
           messages: null,

@@ -87,7 +87,7 @@ it('carries an answer to a caller that has closed its sending side, and then for
   const { web, db } = await pair();
   web.socket.end('question');
   expect([await fateOf(db), db.text]).toEqual(['ended', 'question']);
-  expect([proxy.openCalls(), lastCall]).toEqual([[call], { ...call, connections: 1 }]);
+  expect([proxy.openCalls(), lastCall]).toEqual([[call], { ...call, connections: 1, protocol: 'other' }]);
   db.socket.end('answer');
   expect([await fateOf(web), web.text]).toEqual(['ended', 'answer']);
   await until(() => proxy.openCalls().length === 0);

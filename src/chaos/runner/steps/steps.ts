@@ -389,9 +389,8 @@ export class StepRunner {
       const aftermath = isArmed ? this.#context.faults.timeline.of(id)?.fault.aftermath : undefined;
       for (const gap of aftermath?.gaps ?? []) this.#context.qualify('partial-fault', gap, result?.line);
       // An armed fault passes its step before it has had an effect.
-      const missed = aftermath?.summary ?? 'no call was hit';
       if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
-        this.#note({ ...result, outcome: 'inconclusive', detail: `${missed}: ${result.detail}` }, at);
+        this.#note({ ...result, outcome: 'inconclusive', detail: aftermath?.summary ?? `no call was hit: ${result.detail}` }, at);
       this.#lasting.delete(completed);
     });
     this.#lasting.add(completed);
