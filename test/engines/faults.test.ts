@@ -33,6 +33,22 @@ it.concurrent.for([
   test.expect(await project.states()).not.toContain('running');
 });
 
+it.concurrent('stale-primary keeps a connection to a container read-only after the heal', async (test) => {
+  const project = await open(test, {
+    Procfile:
+      'cache: docker compose up cache\nweb: while :; do redis-cli -p @PORT -r -1 -i 0.05 incr n >> web.out; done',
+    'clusterctl.yaml': `processes: { cache: { ready: { exec: ${ping} } }, web: { dependsOn: [cache] } }`,
+  });
+  const lastResponses = () => project.shell('grep . web.out | tail -n 2');
+  await project.clusterctl('start --links --detach');
+  await test.expect.poll(lastResponses).toMatch(/^\d+\n\d+$/);
+  test.expect(await project.clusterctl('fault stale-primary --link web=cache')).toMatch(/\(after \d+ ms\)/);
+  test.expect(await project.clusterctl('fault heal all')).toContain('1 connection became read-only (1 still open)');
+  await project.shell(': > web.out');
+  await test.expect.poll(lastResponses).toMatch(/^READONLY .*\nREADONLY /);
+  test.expect(await project.shell('redis-cli -p @PORT set other 1')).toBe('OK');
+});
+
 it.concurrent('pause, kill, stop and restart act on the container, whatever its restart policy', async (test) => {
   const project = await open(test, stack('docker compose up cache'));
   const startedAt = () => project.shell('docker inspect -f {{.State.StartedAt}} @NAME-cache-1');

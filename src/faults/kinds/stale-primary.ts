@@ -6,7 +6,6 @@ import { err, ok } from '../../base/result.ts';
 import { composeLinks } from '../links/compose.ts';
 import { relayGaps, whyUnreached } from '../links/on-links.ts';
 import type { FaultKind, Plan } from '../model/kind.ts';
-import type { Link } from '../model/link-backend.ts';
 import { endsOf, hasLink, namesOf, planInScope } from '../model/link-resolver.ts';
 import {
   type LinkScope,
@@ -82,11 +81,13 @@ export const stalePrimary: FaultKind<StalePrimaryCommand> = {
   hint({ links = [] }, tools) {
     const calls = relayOf(tools).callsOn(links);
     const reasons = calls.flatMap((call) => whyMissed(call) ?? []);
-    return reasons.length > 0 && reasons.length === calls.length ? reasons.join('; ') : whyNotRelayed(links, tools);
+    return reasons.length > 0 && reasons.length === calls.length
+      ? reasons.join('; ')
+      : whyUnreached(links, tools.links);
   },
 
   aftermath: async ({ links = [] }, tools) =>
-    aftermathOf(await relayOf(tools).freshCallsOn(links), whyNotRelayed(links, tools)),
+    aftermathOf(await relayOf(tools).freshCallsOn(links), whyUnreached(links, tools.links)),
 };
 
 /** Refuses the fault if it is known to have no effect, before it resets anything. */
@@ -100,10 +101,4 @@ function admit({ links = [] }: Plan, tools: LinkTools, active: readonly Plan[]):
   if (bypass !== null) return err(bypass);
   const reasons = relayOf(tools).callsOn(links).map(whyUnsupported);
   return reasons.length > 0 && !reasons.includes(null) ? err(reasons.join('; ')) : success;
-}
-
-/** The tap sees a unix socket, and `gaps` then names it. Without the tap, the socket is only one of the possible causes. */
-function whyNotRelayed(links: readonly Link[], tools: LinkTools): string | null {
-  const reason = whyUnreached(links, tools.links);
-  return reason === null || reason.includes('unix socket') ? reason : `${reason}; a unix socket never passes the relay`;
 }

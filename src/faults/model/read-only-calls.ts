@@ -45,22 +45,26 @@ export function whyMissed(call: CallFacts): string | null {
   return obstacle === undefined ? whyUnsupported(call) : obstacleTexts[obstacle](call.caller, call.server);
 }
 
-/** Sums up the last `stale-primary` on these calls. `whyNotRelayed` says why their traffic bypasses the relay, if it does. */
-export function aftermathOf(calls: readonly CallFacts[], whyNotRelayed: string | null = null): Aftermath {
+/** Sums up the last `stale-primary` on these calls. `whyUnreached` says why their traffic misses the relay, if it does. */
+export function aftermathOf(calls: readonly CallFacts[], whyUnreached: string | null = null): Aftermath {
   const all = calls.flatMap(({ readOnly }) => readOnly ?? []);
   const connections = all.reduce((sum, facts) => sum + facts.connections, 0);
   const open = all.reduce((sum, facts) => sum + facts.open, 0);
   const error = all.find((facts) => facts.error !== null)?.error ?? null;
-  const gaps = calls.flatMap((call) => whyMissed(call) ?? []);
   const readOnly = { connections, open, error };
-  if (connections === 0) {
-    const cause =
-      gaps.join('; ') ||
-      (whyNotRelayed ?? 'the application has not connected, so send it a request while the fault lasts');
-    return { summary: `no connection was made read-only: ${cause}`, gaps: [], readOnly };
+  const gaps = [...calls.map(whyMissed), whyUnreached].filter((reason) => reason !== null);
+  if (connections > 0) {
+    const refused = error === null ? 'no write was refused so far' : `the first error was: ${plainText(error)}`;
+    return {
+      summary: `${counted(connections, 'connection')} became read-only (${open} still open); ${refused}`,
+      gaps,
+      readOnly,
+    };
   }
 
-  const made = `${counted(connections, 'connection')} became read-only, of which ${open} ${open === 1 ? 'is' : 'are'} still open`;
-  const refused = error === null ? 'no write was refused so far' : `the first error was: ${plainText(error)}`;
-  return { summary: `${made}; ${refused}`, gaps, readOnly };
+  const cause =
+    calls.length === 0
+      ? `${gaps[0] ?? 'no connection on these links has passed the relay'}; a unix socket bypasses the relay`
+      : gaps.join('; ') || 'the application has not connected again, so send it a request while the fault lasts';
+  return { summary: `no connection was made read-only: ${cause}`, gaps: [], readOnly };
 }

@@ -1,0 +1,60 @@
+/** Scenarios with `stale-primary` on a Redis that is a process of the run. */
+import { describe, expect, it, type TestContext } from 'vitest';
+import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
+import { freePorts } from '../../support/ports.ts';
+import { programOnPath } from '../../support/real-etcd.ts';
+import { chaosProject } from './project.ts';
+
+/** Keeps one connection, and connects again for the first request after a reset. */
+const web = `let socket = null;
+const connect = () => {
+  const own = require('net').connect(process.env.CLUSTERCTL_PORT_CACHE, '127.0.0.1');
+  return own.on('error', () => {}).on('close', () => socket === own && (socket = null));
+};
+const write = (done) => (socket ??= connect()).once('data', (data) => {
+  const isRefused = String(data).startsWith('-READONLY');
+  if (isRefused && process.env.MENDED) socket.destroy();
+  done(isRefused ? 500 : 200);
+}).write('*2\\r\\n$4\\r\\nincr\\r\\n$1\\r\\nn\\r\\n');
+const server = require('http').createServer((_, response) => write((status) => response.writeHead(status).end()));
+write(() => server.listen(process.env.PORT));`;
+
+const probes = 'probes: { order: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", outage: 6s } }';
+const fault = 'stale-primary --link web=cache';
+
+async function run(context: TestContext, scenario: string, code: number, env = {}): Promise<ScenarioResult> {
+  const [cachePort, webPort] = await freePorts(2);
+  const files = {
+    Procfile: "cache: redis-server --bind 127.0.0.1 --port $PORT --save ''\nweb: node web.cjs\n",
+    'clusterctl.yaml': `processes: { cache: { port: ${cachePort}, ready: port }, web: { port: ${webPort}, ready: port, dependsOn: [cache] } }`,
+    'web.cjs': web,
+    's.yaml': `cluster: { procfile: Procfile }\n${scenario}`,
+  };
+  const started = chaosProject(context, files, env).start('run s.yaml --json');
+  expect((await started.ended).code, started.stdout + started.stderr).toBe(code);
+  return JSON.parse(started.stdout).scenarios[0];
+}
+
+describe.skipIf(programOnPath('redis-server') === null)('stale-primary (needs redis-server)', () => {
+  it('fails a client that keeps its connection, and reports the connection and its error', async (context) => {
+    const { faults, checks } = await run(context, `${probes}\nsteps: [{ fault: ${fault}, for: 2s }]`, 1);
+    expect(checks.filter(({ outcome }) => outcome === 'failed')).toMatchObject([{ kind: 'probe' }]);
+    const error = "READONLY You can't write against a read only replica.";
+    expect(faults).toMatchObject([{ aftermath: { readOnly: { connections: 1, open: 1, error } } }]);
+  });
+
+  it('passes a mended client, also as the last step without a duration', async (context) => {
+    const { faults } = await run(context, `${probes}\nsteps: [{ fault: ${fault} }]`, 0, { MENDED: '1' });
+    expect(faults?.[0]?.aftermath?.readOnly.connections).toBeGreaterThan(1);
+  });
+
+  it('is inconclusive if the client does not connect again', async (context) => {
+    const { steps } = await run(context, `settle: 0s\nsteps: [{ fault: ${fault}, for: 300ms }]`, 3);
+    expect(steps[0]?.detail).toContain('no connection was made read-only: the application has not connected again');
+  });
+
+  it('a fair scenario without faults reports the protocol of the link, and its writes', async (context) => {
+    const { topology } = await run(context, `fair: true\n${probes}\nsteps: [{ wait: recovered }]`, 0);
+    expect(topology?.calls).toMatchObject([{ caller: 'web', server: 'cache', protocol: 'redis', hasWritten: true }]);
+  });
+});
