@@ -7,6 +7,7 @@ import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { isRefusedByReplica } from '../../../src/faults/protocols/redis/replica-commands.ts';
 import { bulkString, RespReader, type RespValue } from '../../../src/faults/protocols/redis/resp.ts';
+import { programOnPath } from '../../support/real-etcd.ts';
 import { staleRelay } from '../../support/stale-relay.ts';
 import { until } from '../../support/until.ts';
 import { hasServers, python, type ServerPair, startPostgres, startRedis } from './servers.ts';
@@ -185,36 +186,43 @@ function comparable({ type, text, items }: RespValue): unknown {
   return [type, text, ...items.map(comparable)];
 }
 
-describe.skipIf(!hasServers).each(['redis-server', 'valkey-server'])('%s', (program) => {
-  let servers: ServerPair;
-  beforeAll(async () => {
-    servers = await startRedis(program);
-    return servers.close;
-  });
+const redisPrograms = ['redis-server', 'valkey-server'];
 
-  it.each(redisSessions.map((session, at) => [at + 1, session] as const))(
-    'session %d gets the errors and role answers of a replica',
-    async (_, session) => {
-      const relay = await staleRelay(servers.primary);
-      relay.failOver();
-      const requests = session
-        .map((request) => (typeof request === 'string' ? request.split(' ') : request))
-        .map((words) => `*${words.length}\r\n${words.map(bulkString).join('')}`)
-        .join('');
-      const inline = 'SET a "b c"\r\n\r\nrole\n';
-      expect(await askRedis(relay.port, requests + inline)).toEqual(await askRedis(servers.standby, requests + inline));
-      expect((await execa`redis-cli -p ${servers.primary} dbsize`).stdout).toBe('0');
-    },
-  );
-
-  it('refuses exactly the commands that the server lists as writes', async () => {
-    const listed = async (category: string) =>
-      (await execa({ lines: true })`redis-cli -p ${servers.primary} acl cat ${category}`).stdout;
-    const [writes, ...all] = await Promise.all(['write', 'fast', 'slow'].map(listed));
-    const refused = all.flat().filter((command) => {
-      const [name = '', subcommand = ''] = command.split('|');
-      return isRefusedByReplica(name, subcommand);
+describe.skipIf(redisPrograms.map(programOnPath).includes(null)).each(redisPrograms)(
+  '%s (needs Redis and Valkey)',
+  (program) => {
+    let servers: ServerPair;
+    beforeAll(async () => {
+      servers = await startRedis(program);
+      return servers.close;
     });
-    expect(new Set(refused)).toEqual(new Set(writes));
-  });
-});
+
+    it.each(redisSessions.map((session, at) => [at + 1, session] as const))(
+      'session %d gets the errors and role answers of a replica',
+      async (_, session) => {
+        const relay = await staleRelay(servers.primary);
+        relay.failOver();
+        const requests = session
+          .map((request) => (typeof request === 'string' ? request.split(' ') : request))
+          .map((words) => `*${words.length}\r\n${words.map(bulkString).join('')}`)
+          .join('');
+        const inline = 'SET a "b c"\r\n\r\nrole\n';
+        expect(await askRedis(relay.port, requests + inline)).toEqual(
+          await askRedis(servers.standby, requests + inline),
+        );
+        expect((await execa`redis-cli -p ${servers.primary} dbsize`).stdout).toBe('0');
+      },
+    );
+
+    it('refuses exactly the commands that the server lists as writes', async () => {
+      const listed = async (category: string) =>
+        (await execa({ lines: true })`redis-cli -p ${servers.primary} acl cat ${category}`).stdout;
+      const [writes, ...all] = await Promise.all(['write', 'fast', 'slow'].map(listed));
+      const refused = all.flat().filter((command) => {
+        const [name = '', subcommand = ''] = command.split('|');
+        return isRefusedByReplica(name, subcommand);
+      });
+      expect(new Set(refused)).toEqual(new Set(writes));
+    });
+  },
+);
