@@ -91,7 +91,7 @@ it('carries an answer to a caller that has closed its sending side, and then for
   db.socket.end('answer');
   expect([await fateOf(web), web.text]).toEqual(['ended', 'answer']);
   await until(() => proxy.openCalls().length === 0);
-  expect(lastCall).toEqual({ ...call, connections: 0 });
+  expect(lastCall).toEqual({ ...call, connections: 0, protocol: 'other' });
 });
 
 it('holds one direction of one caller, and delivers its bytes and its end after the heal', async () => {

@@ -390,7 +390,10 @@ export class StepRunner {
       for (const gap of aftermath?.gaps ?? []) this.#context.qualify('partial-fault', gap, result?.line);
       // An armed fault passes its step before it has had an effect.
       if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
-        this.#note({ ...result, outcome: 'inconclusive', detail: aftermath?.summary ?? `no call was hit: ${result.detail}` }, at);
+        this.#note(
+          { ...result, outcome: 'inconclusive', detail: aftermath?.summary ?? `no call was hit: ${result.detail}` },
+          at,
+        );
       this.#lasting.delete(completed);
     });
     this.#lasting.add(completed);
