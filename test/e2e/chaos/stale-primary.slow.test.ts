@@ -31,8 +31,8 @@ async function run(context: TestContext, scenario: string, code: number, env = {
     's.yaml': `cluster: { procfile: Procfile }\n${scenario}`,
   };
   const started = chaosProject(context, files, env).start('run s.yaml --json');
-  expect((await started.ended).code, started.stdout + started.stderr).toBe(code);
-  return JSON.parse(started.stdout).scenarios[0];
+  expect((await started.ended).code, `${started.stdout}${started.stderr}`).toBe(code);
+  return JSON.parse(String(started.stdout)).scenarios[0];
 }
 
 describe.skipIf(programOnPath('redis-server') === null)('stale-primary (needs redis-server)', () => {
