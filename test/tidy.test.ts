@@ -626,6 +626,45 @@ describe('the source tree', () => {
     expect(readers.map((file) => posix.basename(file)).sort()).toEqual(['run-scenario.ts', 'waits.ts']);
   });
 
+  // `complain()` takes no warning, so these three rules leave only the lists to print one.
+  describe('prints a warning of a test only from its list:', () => {
+    const withText = (pattern: RegExp) =>
+      shipped
+        .filter((file) => !/^src\/(?:server|cli\/etcd-tools)\//.test(file))
+        .filter((file) => pattern.test(readFileSync(join(root, file), 'utf8').replace(/\/\*[\s\S]*?\*\//g, '')))
+        .sort();
+
+    it('no test imports warn.ts, even indirectly', () => {
+      const tests = withText(/^ {2}isTest: true,$/m);
+      expect(tests).toEqual(expandBraces('src/cli/commands/{chaos-explore,chaos-run,chaos-watch,session,test}.ts'));
+      const reached = new Set([...tests, ...filesBelow('src/library')]);
+      for (const file of reached) for (const target of neededBy(file)) reached.add(target);
+      expect([...reached].filter((file) => neededBy(file).includes('src/cli/warn.ts'))).toEqual([]);
+    });
+
+    it('only the owners of a list, and the reports, turn a qualifier into a line', () => {
+      expect(withText(/\b(?:noticeText|qualifierLine)\b/)).toEqual(
+        [
+          'src/base/{files/problem,notice,qualifier}.ts',
+          'src/chaos/evidence/{junit,report}.ts',
+          'src/chaos/run-search.ts',
+          'src/chaos/search/{process-lab,report,result}.ts',
+          'src/cli/{chaos-screen,complain,read-scenarios,scenario-play,session/serve,test-warnings,warn}.ts',
+          'src/library/{host-loop,warnings}.ts',
+          // These two quote the notices of an invalid file in their error.
+          'src/{chaos/runner/lint/lint,run/files}.ts',
+        ]
+          .flatMap(expandBraces)
+          .sort(),
+      );
+    });
+
+    it('no message spells out the level', () => {
+      // The supervisor writes this note into the log of a process.
+      expect(withText(/(?:['"`]|\S: |\\n)warning: /)).toEqual(['src/supervisor/watch/file-watch.ts']);
+    });
+  });
+
   it('has no barrels, default exports or unfinished business', () => {
     const violations: string[] = [];
     for (const file of sources) {

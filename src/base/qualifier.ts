@@ -15,6 +15,12 @@ interface Row {
   readonly isOfSteps?: true;
   /** The released field `warnings` of a result has this hint. */
   readonly isInWarnings?: true;
+  /** The warning says that the test reaches development, or changes data that is not the test's own. */
+  readonly isHarmful?: true;
+  /** `stack` in `acceptWarnings` accepts this warning. Its causes are fixed: a new cause needs a code without this flag. */
+  readonly isOfStack?: true;
+  /** A command that is no test, such as `start`, prints this hint as a warning. */
+  readonly isWarningOutsideTests?: true;
   /** For the manual, like `remedy`: Markdown, with links relative to docs/reference. */
   readonly meaning: string;
   readonly remedy: string;
@@ -53,10 +59,120 @@ const table = {
     remedy: 'read its evidence; if two copies of the stack disturb each other, pass `--jobs 1`',
   },
 
-  stack: {
+  'changes-data': {
     level: 'warning',
-    meaning: 'there is a doubt about the Procfile, the settings or the machine that has no code of its own',
-    remedy: 'follow the message',
+    isOfStack: true,
+    isHarmful: true,
+    meaning:
+      'the test changes a `data` folder, or existing data of etcd, outside its state folder ([isolation](isolation.md#data-at-rest))',
+    remedy: 'keep the data below `$CLUSTERCTL_STATE_DIR`, or set `shareData`',
+  },
+  'unseen-data': {
+    level: 'warning',
+    isOfStack: true,
+    isHarmful: true,
+    meaning: 'the data folder of a member cannot be seen, so the test may share it with development',
+    remedy: 'set `shareData` if tests may change that data',
+  },
+  'bypassed-cluster': {
+    level: 'warning',
+    isOfStack: true,
+    isHarmful: true,
+    meaning: 'an env file sets `CLUSTERCTL_ENDPOINTS` to an address outside the test',
+    remedy: 'remove the variable there, or move it into the `env` of an entry',
+  },
+  'stray-etcdctl': {
+    level: 'warning',
+    isOfStack: true,
+    isHarmful: true,
+    meaning: "a plain etcdctl does not reach the test's etcd, and may reach that of development",
+    remedy: 'give the entry `etcd: { endpoint }`, or set `TMPDIR` to a folder from which programs may run',
+  },
+  'port-in-use': {
+    level: 'warning',
+    isOfStack: true,
+    isHarmful: true,
+    meaning: "another server listens on the `PORT` of a process, and would get the test's requests",
+    remedy: 'stop that server, or drop `--base-port`',
+  },
+  'other-run': {
+    level: 'warning',
+    isOfStack: true,
+    isHarmful: true,
+    meaning: "another run has the same state folder, and gets the test's commands",
+    remedy: 'stop that run, or drop `--state-dir`',
+  },
+  'ignored-file': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: '`.overmind.env` or a second settings file is not read',
+    remedy: 'remove the file, or pass `--env-rules overmind`',
+  },
+  'procfile-line': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: 'a line of the Procfile is ignored, or is no complete entry',
+    remedy: 'correct the line',
+  },
+  'env-line': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: 'a line of an env file has no effect',
+    remedy: 'correct the line, or move the variable into `clusterctl.yaml`',
+  },
+  'unset-variable': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: 'a command, a setting, an env file or a request uses a variable that has no value',
+    remedy: 'set the variable, or correct its name',
+  },
+  'ignored-setting': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: '`--fresh` keeps some data, or a reload keeps the old `basePort`',
+    remedy: 'delete the data by hand, or start the run again',
+  },
+  'missing-program': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: 'the Procfile names etcd or one of its tools by a path that does not exist',
+    remedy: 'build the program first, or write its name alone',
+  },
+  'missing-member': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: 'a member of a declared cluster may be missing after an unfinished change',
+    remedy: 'add the member with `fault replace`',
+  },
+  'not-saved': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: "the log history, or the record of etcd's folders, cannot be written",
+    remedy: 'make the folder in the message writable, or pass `--history=false`',
+  },
+  'no-control': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: 'a control socket or the admin sockets cannot be opened, so commands or faults do not reach the test',
+    remedy: 'make the folder in the message usable',
+  },
+  'no-tracer': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: 'disk faults miss a process, because [its tracer](disks.md) is missing or has failed',
+    remedy: 'set `data` for the process, or see `clusterctl check --platform`',
+  },
+  'http-proxy': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: 'a proxy variable may lead local requests past the faults',
+    remedy: 'add `localhost,127.0.0.1` to `NO_PROXY`',
+  },
+  'relay-error': {
+    level: 'warning',
+    isOfStack: true,
+    meaning: 'the relay could not pass on a connection, or drop packets',
+    remedy: 'follow the message, as by raising the limit on open files',
   },
   'no-tap': {
     level: 'warning',
@@ -115,6 +231,7 @@ const table = {
   },
   'default-endpoint': {
     level: 'warning',
+    isHarmful: true,
     meaning: 'the test has no member, so etcdctl uses its default address',
     remedy: 'add a member, or give etcdctl `--endpoints`',
   },
@@ -135,11 +252,13 @@ const table = {
   },
   'taken-over': {
     level: 'warning',
+    isHarmful: true,
     meaning: 'the test may kill, replace or stop a container that was running before it',
     remedy: 'give the test a container of its own, or declare the server as a service',
   },
   'reaches-development': {
     level: 'warning',
+    isHarmful: true,
     meaning:
       'a process of the test calls, or may call, a server of `clusterctl start` ([isolation](isolation.md#addresses))',
     remedy: 'take the port from `$CLUSTERCTL_PORT_NAME`, or declare the server as a service',
@@ -285,11 +404,52 @@ const table = {
     meaning: 'what a search has left out or cannot decide',
     remedy: 'follow the message, if it matters',
   },
+  'stack-accepts-harm': {
+    level: 'hint',
+    meaning: '`stack` has accepted a warning that the test reaches development or changes data',
+    remedy: 'replace `stack` by the codes that you mean to accept',
+  },
+  'ignored-flag': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'a flag, or a setting of `.goreman`, `.foreman` or overmind, has no effect',
+    remedy: 'remove the flag or the setting',
+  },
+  'ignored-steps': {
+    level: 'hint',
+    meaning: 'a search ignores the `steps` of its file',
+    remedy: 'run the steps with `chaos run`',
+  },
+  'degraded-cluster': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'etcd has an alarm at the start, or a removed member is left out',
+    remedy: 'follow the message',
+  },
+  'incomplete-scenario': {
+    level: 'hint',
+    meaning: 'a found scenario lacks a piped Procfile or a masked credential',
+    remedy: 'pass the Procfile with `-f` again, or use a variable for the credential',
+  },
+  'incomplete-evidence': {
+    level: 'hint',
+    meaning: 'a report or a part of the evidence cannot be written',
+    remedy: 'free space on the disk, or choose another folder',
+  },
+  'other-command': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'a command within the test, such as `clusterctl export`, has a doubt about its own work',
+    remedy: 'follow the message',
+  },
 } as const satisfies Readonly<Record<string, Row>>;
 
 export type QualifierCode = keyof typeof table;
 
 export const qualifierCodes = Object.keys(table) as readonly QualifierCode[]; // Object.keys() widens them to strings
+
+/** What a user may accept. No item has the code `stack`: it stands for all rows with `isOfStack`. */
+export type AcceptedCode = QualifierCode | 'stack';
 
 export interface Qualifier {
   readonly level: QualifierLevel;
@@ -302,15 +462,24 @@ export interface Qualifier {
   readonly isAccepted?: true;
 }
 
+export interface Hint extends Qualifier {
+  readonly level: 'hint';
+}
+
 /** What the user has decided about warnings. */
 export interface WarningPolicy {
   readonly failOnWarnings: boolean;
-  readonly acceptWarnings: readonly QualifierCode[];
+  readonly acceptWarnings: readonly AcceptedCode[];
 }
 
 export const lenientPolicy: WarningPolicy = { failOnWarnings: false, acceptWarnings: [] };
 
-export function qualifier(code: QualifierCode, text: string, place: string | null = null): Qualifier {
+/** The type of the result has the level of the code, so that the compiler knows what may be printed without the list. */
+export function qualifier<Code extends QualifierCode>(
+  code: Code,
+  text: string,
+  place: string | null = null,
+): Qualifier & Pick<(typeof table)[Code], 'level'> {
   return { level: table[code].level, code, text, place };
 }
 
@@ -327,12 +496,13 @@ export function rowOf(code: QualifierCode): Row {
   return table[code];
 }
 
-export function isQualifierCode(word: string): word is QualifierCode {
+function isQualifierCode(word: string): word is QualifierCode {
   return Object.hasOwn(table, word);
 }
 
 /** Parses a code that the user accepts. A hint is allowed, so that a later release may lower a warning to one. */
-export function parseAcceptedCode(word: string): Result<QualifierCode, string> {
+export function parseAcceptedCode(word: string): Result<AcceptedCode, string> {
+  if (word === 'stack') return ok(word);
   if (isQualifierCode(word))
     return table[word].level === 'blocker' ? err(`${word} is a blocker, which cannot be accepted`) : ok(word);
 
@@ -350,16 +520,28 @@ export function mergedPolicy(ofFile: WarningPolicy, ofFlags: Partial<WarningPoli
   };
 }
 
-/** Returns each different item once, and marks the accepted warnings. */
-export function underPolicy(items: readonly Qualifier[], { acceptWarnings }: WarningPolicy): readonly Qualifier[] {
-  const distinct = new Map(items.map((item) => [JSON.stringify([item.code, item.place, item.text]), item]));
+/** Returns each different item once, marks the accepted warnings, and adds the hints of `stackHints`. */
+export function underPolicy(items: readonly Qualifier[], policy: WarningPolicy): readonly Qualifier[] {
+  const all = items.flatMap((item) => [item, ...stackHints(item, policy)]);
+  const distinct = new Map(all.map((item) => [JSON.stringify([item.code, item.place, item.text]), item]));
   return [...distinct.values()].map((item) =>
-    item.level === 'warning' && acceptWarnings.includes(item.code) ? { ...item, isAccepted: true } : item,
+    item.level === 'warning' && accepts(policy, item.code) ? { ...item, isAccepted: true } : item,
   );
 }
 
+/** Returns a hint if only `stack` accepts this harmful warning: the user may have meant a harmless warning. */
+export function stackHints({ code }: Qualifier, policy: WarningPolicy): readonly Hint[] {
+  if (!rowOf(code).isHarmful || !accepts(policy, code) || policy.acceptWarnings.includes(code)) return [];
+  const text = `stack also accepts ${code}, a warning that the test may reach development or change its data: replace stack by the codes that you mean to accept`;
+  return [qualifier('stack-accepts-harm', text)];
+}
+
+function accepts({ acceptWarnings }: WarningPolicy, code: QualifierCode): boolean {
+  return acceptWarnings.includes(code) || (rowOf(code).isOfStack === true && acceptWarnings.includes('stack'));
+}
+
 export function preventsPass({ level, code }: Pick<Qualifier, 'level' | 'code'>, policy: WarningPolicy): boolean {
-  if (level === 'warning') return policy.failOnWarnings && !policy.acceptWarnings.includes(code);
+  if (level === 'warning') return policy.failOnWarnings && !accepts(policy, code);
   return level === 'blocker';
 }
 

@@ -4,7 +4,7 @@
  * Only the command that is named gets loaded. A flag that neither it nor the shared groups know loads all others, to tell the flag of
  * another command (a warning) from a typing mistake (an error).
  */
-import { type Warning, warning } from '../base/notice.ts';
+import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { suggest } from '../base/suggest.ts';
 import { type Command, type CommandTable, listAllCommands, loadCommand } from './command.ts';
@@ -75,14 +75,14 @@ export async function parseArguments(
 }
 
 /** Returns a warning for each flag on the command line that the command does not read. `values` are those of its own flags. */
-export function flagWarnings({ path, command, words, typed }: CommandLine, values: Values<Flags>): Warning[] {
+export function flagWarnings({ path, command, words, typed }: CommandLine, values: Values<Flags>): Qualifier[] {
   // Without its second word, such a command only reports that mistake.
   if (command === null || command.subcommands !== undefined) return [];
   const ignored = command.ignores?.(words, values);
   return [...typed].flatMap(([name, dashed]) => {
-    if (ignored?.flags.includes(name)) return [warning(`${dashed} has no effect on ${ignored.form}`)];
+    if (ignored?.flags.includes(name)) return [qualifier('ignored-flag', `${dashed} has no effect on ${ignored.form}`)];
     const isRead = Object.hasOwn(command.flags, name) || Object.hasOwn(commonFlags, name);
-    return isRead ? [] : [warning(`${dashed} has no effect on ${path.join(' ')}`)];
+    return isRead ? [] : [qualifier('ignored-flag', `${dashed} has no effect on ${path.join(' ')}`)];
   });
 }
 

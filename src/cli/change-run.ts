@@ -1,14 +1,15 @@
 /** Asks a supervisor to change its run, for `stop`, `restart`, `scale`, `reload` and their forms below `run`. */
 
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import type { AnyRequest, ControlWarning, StartingRequest } from '../supervisor/control/protocol.ts';
 import { parseFormation } from '../supervisor/formation.ts';
-import { complain, failed, misused, quoteOutput } from './complain.ts';
+import { failed, misused, quoteOutput } from './complain.ts';
 import { askTarget, type ControlTarget, findSupervisor, type TargetValues } from './control-target.ts';
 import { exitCode } from './exit-codes.ts';
 import { switchFlag, type Values } from './flags.ts';
 import { type OutputValues, printResult } from './output.ts';
 import { deadlineFlags } from './shared-flags.ts';
+import { warn } from './warn.ts';
 
 type ChangeValues = TargetValues & OutputValues;
 
@@ -95,7 +96,7 @@ export async function changeTarget(
   printResult(flags, status, []);
   for (const { code, message, output = '' } of warnings) {
     const hint = code === 'run-ended' && request.command === 'stop' ? ' (clusterctl stop NAME keeps it alive)' : '';
-    complain(code in failures ? message : warning(message + hint));
+    warn(code in failures ? message : qualifier('other-command', message + hint));
     quoteOutput(output);
   }
   return warnings.flatMap(({ code }) => failures[code] ?? [])[0] ?? exitCode.ok;

@@ -2,8 +2,9 @@
 
 import { isatty } from 'node:tty';
 import { counted } from '../base/english.ts';
-import { isWarning, type Notice, noticeText } from '../base/notice.ts';
+import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
+import { rowOf } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { causeNotes, causesOf, earliest, outputTitle, rerunCommand } from '../chaos/evidence/causes.ts';
 import { failureStory, storyLines, tellingOutput } from '../chaos/evidence/failure-story.ts';
@@ -117,12 +118,12 @@ export class ChaosScreen {
 
   /** Shows what concerns the stack, and not a step, only once, because `--repeat` and further scenarios would repeat it. */
   report(notice: Redacted<Notice>): void {
-    if (isWarning(notice) && (notice.code === 'stack' || notice.place === null)) {
+    if (isQualifier(notice) && (rowOf(notice.code).isOfStack || notice.place === null)) {
       if (this.#stackWarnings.has(noticeText(notice))) return;
       this.#stackWarnings.add(noticeText(notice));
     }
     this.#clear();
-    complain(notice);
+    complain(noticeText(notice));
     this.#draw();
   }
 

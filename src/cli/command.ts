@@ -1,4 +1,5 @@
 /** The declaration of a `clusterctl` command. Parsing, warnings, help and completion are derived from it. */
+import type { Hint } from '../base/qualifier.ts';
 import type { Kind, Wanted } from './completion/wanted.ts';
 import type { Flags, Values } from './flags.ts';
 import type { ExplainedSetting } from './read-settings.ts';
@@ -22,6 +23,8 @@ export interface Command<F extends Flags = Flags> {
   readonly operands?: readonly Kind[];
   /** True if it runs processes in this terminal. It then outlives a closed output, because it has to end them first. */
   readonly supervises?: boolean;
+  /** True if it judges a pass. It then prints as a warning only what is in its list of qualifiers. */
+  readonly isTest?: boolean;
   /** Loads the commands that are named by a second word, as in `chaos run`. */
   subcommands?(): Promise<CommandTable>;
   /** Whether the first argument starts another program's command line, which then owns all later flags. */
@@ -56,6 +59,8 @@ export interface Invocation<F extends Flags> {
   readonly from: string;
   /** The settings from `.goreman` and `.foreman`, already merged into `flags`. */
   readonly settings: readonly ExplainedSetting[];
+  /** What has been printed about the flags and those files. Empty unless the command is a test. */
+  readonly hints: readonly Hint[];
   readonly commands: CommandTable;
 }
 

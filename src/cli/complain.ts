@@ -1,14 +1,16 @@
-/** Reports errors and warnings on standard error. */
+/** Reports errors and hints on standard error. A warning goes to the list of a test, or else to `warn.ts`. */
+
 import { stripVTControlCharacters } from 'node:util';
-import { type Notice, noticeText } from '../base/notice.ts';
+import { noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
+import type { Hint } from '../base/qualifier.ts';
 import { exitCode } from './exit-codes.ts';
 
 /** Set in the child of `start --detach` to the path of its stderr file. The parent has printed the flag warnings. */
 export const detachedVariable = 'CLUSTERCTL_DETACHED';
 
 /** Prints a line in the form of all our errors. Control characters from elsewhere are shown as text. */
-export function complain(notice: Notice): void {
+export function complain(notice: string | Hint): void {
   process.stderr.write(`clusterctl: ${plainText(noticeText(notice))}\n`);
 }
 

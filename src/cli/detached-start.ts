@@ -2,15 +2,16 @@
  * `clusterctl start --detach` spawns the supervisor in its own session, and returns when it reports that all processes
  * are ready. The supervisor's output goes to a file beside its control socket, and is copied to standard error.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { pipeHandover } from '../base/files/pipe-handover.ts';
 import { descriptorOf, peekProjectFile, withPipes } from '../base/files/piped-files.ts';
 import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
-import { warning } from '../base/notice.ts';
 import { argumentsOfSelf } from '../base/own-files.ts';
 import { plainText } from '../base/plain-text.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -32,6 +33,7 @@ import { printResult } from './output.ts';
 import { runOptions } from './run-options.ts';
 import { becomeReady, type RunTask } from './run-task.ts';
 import type { outputFlags, runFlags } from './shared-flags.ts';
+import { warn } from './warn.ts';
 
 type StartValues = Values<typeof runFlags & typeof outputFlags>;
 
@@ -196,9 +198,10 @@ class DetachedTask implements RunTask {
     const unblocked = () =>
       run.supervisor.processes.filter((process) => !process.dormant && !blocked.includes(process));
     const only = blocked.length > 0 && unblocked().length > 0 ? unblocked() : undefined;
-    if (only !== undefined) for (const process of blocked) complain(warning(describeWait(process, run.supervisor)));
+    if (only !== undefined)
+      for (const process of blocked) warn(qualifier('unset-variable', describeWait(process, run.supervisor)));
     // If there is no control, the reason has been reported already.
-    const became = run.hasControl ? await becomeReady(run, this.#timeoutMs, only) : err(exitCode.failed);
+    const became = run.hasControl ? await becomeReady(run, this.#timeoutMs, warn, only) : err(exitCode.failed);
     clearInterval(progress);
     process.off('disconnect', left);
     const specs = unblocked().flatMap(({ spec, ready }) => (spec.generated === null || ready ? spec : []));

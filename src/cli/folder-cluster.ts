@@ -1,6 +1,7 @@
 /** Finds the cluster that `clusterctl etcdctl` uses if it is given no endpoints. `bin/clusterctl` loads this only then. */
+
 import type { FolderCluster } from '../base/launch/handover.ts';
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { clientCertificates } from '../run/certificates.ts';
 import { defaultAddressWarning } from '../run/sharing/rules.ts';
 import { runVariable } from '../run/variables.ts';
@@ -13,6 +14,7 @@ import { type ControlTarget, findRunHere, severalRunsProblem } from './control-t
 import { exitCode } from './exit-codes.ts';
 import { valuesOf } from './flags.ts';
 import { targetFlags } from './shared-flags.ts';
+import { warn } from './warn.ts';
 
 /** Resolves to null if there is none. Ends the process if it is not clear which one is meant. */
 export async function findFolderCluster(): Promise<FolderCluster | null> {
@@ -40,7 +42,7 @@ export async function findFolderCluster(): Promise<FolderCluster | null> {
     complain('several runs were started from this folder: give --endpoints, as clusterctl endpoints prints them');
     process.exit(exitCode.failed);
   }
-  if (process.env[runVariable]) complain(warning(defaultAddressWarning));
+  if (process.env[runVariable]) warn(qualifier('default-endpoint', defaultAddressWarning));
   return null;
 }
 

@@ -1,8 +1,11 @@
 /** The `clusterctl` command: reads the command line, then loads only what the command needs. */
 
 import { adoptPipedFilesOfParent } from '../base/files/piped-files.ts';
+import { isQualifier } from '../base/notice.ts';
+import type { Hint } from '../base/qualifier.ts';
 import { ok } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
+import type { Report } from '../run/report.ts';
 import { type CommandLine, flagWarnings, parseArguments } from './arguments.ts';
 import { type Command, loadCommand, namesIn } from './command.ts';
 import { commands } from './command-table.ts';
@@ -11,6 +14,7 @@ import { valuesOf } from './flags.ts';
 import { endWithOutput } from './output.ts';
 import { resolveSettings, withDeclaredProcfile, withOvermind, withSettingsFiles } from './read-settings.ts';
 import { commonFlags, fileFlags } from './shared-flags.ts';
+import { warn } from './warn.ts';
 
 async function main(argv: readonly string[]): Promise<number> {
   adoptPipedFilesOfParent();
@@ -51,15 +55,19 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   }
   // Programs that share our output would find a pipe that Node has made non-blocking.
   if (command.supervises !== true && command.isVerbatim?.(words[0] ?? '') !== true) endWithOutput();
+  const hints: Hint[] = [];
+  const report = command.isTest === true ? reportAsHints(hints) : warn;
   const hasProject = 'basedir' in command.flags;
-  const read = hasProject ? await withSettingsFiles(line.given) : null;
+  const read = hasProject ? await withSettingsFiles(line.given, report) : null;
   if (read?.ok === false) return read.error;
   const ofFiles = read?.value ?? resolveSettings(line.given, []);
   const from = process.cwd();
   const { basedir, 'env-rules': rules } = valuesOf(fileFlags, ofFiles.given);
   if (hasProject && basedir !== null && basedir !== '') process.chdir(basedir);
   const settled =
-    'env-rules' in command.flags && rules === 'overmind' ? await withOvermind(line.given, ofFiles) : ok(ofFiles);
+    'env-rules' in command.flags && rules === 'overmind'
+      ? await withOvermind(line.given, ofFiles, report)
+      : ok(ofFiles);
   if (!settled.ok) return settled.error;
   const { given, settings } = settled.value;
   const fileDefaults =
@@ -67,10 +75,19 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
       ? await withDeclaredProcfile(settled.value, command.supervises === true ? 'read' : 'peek')
       : settled.value.fileDefaults;
   const flags = valuesOf(command.flags, given, fileDefaults);
-  if (process.env[detachedVariable] === undefined) for (const warning of flagWarnings(line, flags)) complain(warning);
-  const code = await command.run({ words, flags, typed: line.typed, from, settings, commands });
+  if (process.env[detachedVariable] === undefined) for (const warning of flagWarnings(line, flags)) report(warning);
+  const code = await command.run({ words, flags, typed: line.typed, from, settings, hints, commands });
   // A finished run must not stay alive because a terminal takes no output, or because some stray process holds a pipe.
   return command.supervises === true ? process.exit(code) : code;
+}
+
+/** Returns a `Report` that prints each qualifier as a hint, and adds it to `hints`. An unused flag spoils no pass. */
+function reportAsHints(hints: Hint[]): Report {
+  return (notice) => {
+    const shown = isQualifier(notice) ? ({ ...notice, level: 'hint' } as const) : notice;
+    if (isQualifier(shown)) hints.push(shown);
+    complain(shown);
+  };
 }
 
 /** `words` begin with the name of the command. */

@@ -1,7 +1,7 @@
 /** Merges the log histories of several processes in order of time, and prints them. */
 
 import { displayWidth } from '../base/display-width.ts';
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { timeOfDay } from '../base/time-of-day.ts';
 import { ClockSteps, orderAfter } from '../supervisor/history/clock-steps.ts';
 import { requestedExitNote } from '../supervisor/history/exit-notes.ts';
@@ -16,6 +16,7 @@ import { complain } from './complain.ts';
 import type { Values } from './flags.ts';
 import { lineStyle, outputTaken, type StyleValues } from './output.ts';
 import type { lineFlags } from './shared-flags.ts';
+import { warn } from './warn.ts';
 
 export type LineValues = Values<typeof lineFlags>;
 
@@ -177,7 +178,7 @@ export function wantedLines(sinceMs: number, { grep }: LineValues): (line: Histo
     const found = pattern.test(text);
     if (found === 'undecided' && !hasWarned) {
       hasWarned = true;
-      complain(warning(`lines of ${name} are left out, because ${pattern.tooSlowOn(text)}`));
+      warn(qualifier('other-command', `lines of ${name} are left out, because ${pattern.tooSlowOn(text)}`));
     }
     return found === 'match';
   };

@@ -1,6 +1,6 @@
 /** Fetches the observation of a run from its supervisor, for the commands that print it. */
 
-import { type Warning, warning } from '../base/notice.ts';
+import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { exactTimeOfDay } from '../base/time-of-day.ts';
 import type { Run } from '../run/run.ts';
@@ -41,6 +41,9 @@ export async function observedCluster(
 }
 
 /** Returns a warning that earlier events are gone. Use it when there are as many events as a run keeps. */
-export function eventsGone(firstMs: number): Warning {
-  return warning(`a run keeps its last ${eventsMax} events: those before ${exactTimeOfDay(firstMs)} were dropped`);
+export function eventsGone(firstMs: number): Qualifier {
+  return qualifier(
+    'other-command',
+    `a run keeps its last ${eventsMax} events: those before ${exactTimeOfDay(firstMs)} were dropped`,
+  );
 }

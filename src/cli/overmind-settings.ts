@@ -1,6 +1,6 @@
 /** Turns the OVERMIND_ variables, with which overmind's users set its flags, into ours. Pure. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import type { Problem } from '../base/files/problem.ts';
+import { type Problem, severityOf } from '../base/files/problem.ts';
 import { parseGoBool } from '../base/go/number.ts';
 import type { Variable } from '../supervisor/env-file/merge.ts';
 import type { Flag } from './flags.ts';
@@ -45,7 +45,7 @@ export function overmindSettings(variables: readonly Variable[], environment: En
   for (const { key, value, file, line } of used.values()) {
     if (!key.startsWith('OVERMIND_') || ofFiles.includes(key) || value === '') continue;
     const report = (severity: Problem['severity'], message: string) =>
-      problems.push({ file, line, column: 0, severity, code: 'settings', message });
+      problems.push({ file, line, column: 0, ...severityOf(severity, 'ignored-flag'), code: 'settings', message });
     const meaning = meanings.get(key);
     if (meaning === undefined) {
       report('warning', `${key} is ignored, because clusterctl does not support it`);

@@ -7,7 +7,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { withDeclaredFiles } from '../run/declared-files.ts';
 import { checkTrust } from '../run/file-trust.ts';
-import { reportProblems } from '../run/report.ts';
+import { type Report, reportProblems } from '../run/report.ts';
 import { complain, detachedVariable } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 import { type FileDefaults, valuesOf } from './flags.ts';
@@ -35,7 +35,7 @@ export const settingsFiles = ['.goreman', '.foreman'];
 const beatenByMembers = ['procfile', 'formation'];
 
 /** Merges the settings files into the flags. If a file is invalid, prints its errors and returns the exit code. */
-export async function withSettingsFiles(given: Given): Promise<Result<Settled, number>> {
+export async function withSettingsFiles(given: Given, report: Report): Promise<Result<Settled, number>> {
   const found: FileSetting[] = [];
   for (const file of settingsFiles) {
     const trust = checkTrust(file, valuesOf(projectFlags, given));
@@ -48,7 +48,7 @@ export async function withSettingsFiles(given: Given): Promise<Result<Settled, n
     if (text.value === null) continue;
     const { parseSettings } = await import('./settings-file.ts');
     const { settings, problems } = parseSettings(file, text.value);
-    reportProblems(problems, complain);
+    reportProblems(problems, report);
     if (problems.some((problem) => problem.severity === 'error')) return err(exitCode.usage);
     found.push(...settings);
   }
@@ -56,7 +56,7 @@ export async function withSettingsFiles(given: Given): Promise<Result<Settled, n
 }
 
 /** Adds the OVERMIND_ variables, which override the settings files. Call this in `--basedir`. */
-export async function withOvermind(typed: Given, settled: Settled): Promise<Result<Settled, number>> {
+export async function withOvermind(typed: Given, settled: Settled, report: Report): Promise<Result<Settled, number>> {
   const [{ readEnvFiles }, { overmindSettings }] = [
     await import('../run/read-env.ts'),
     await import('./overmind-settings.ts'),
@@ -65,7 +65,7 @@ export async function withOvermind(typed: Given, settled: Settled): Promise<Resu
   const variables = readEnvFiles(options, () => {}); // the command reads them again, and says what is wrong
   const { settings, problems } = overmindSettings(variables.ok ? variables.value : [], process.env);
   // The parent of a detached run would say the same.
-  if (process.env[detachedVariable] === undefined) reportProblems(problems, complain);
+  if (process.env[detachedVariable] === undefined) reportProblems(problems, report);
   if (problems.some((problem) => problem.severity === 'error')) return err(exitCode.usage);
   return ok(resolveSettings(typed, [...settings, ...settled.settings]));
 }

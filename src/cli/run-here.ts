@@ -3,7 +3,7 @@
 import { isatty } from 'node:tty';
 import { deferred } from '../base/deferred.ts';
 import { errnoCode } from '../base/go/errno.ts';
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -35,8 +35,8 @@ export interface RunHere {
   readonly flags: Values<typeof screenFlags>;
   /** Null if the run has no other purpose. It then ends by itself, or when it is told to. */
   readonly task: RunTask | null;
-  /** Gets the errors and warnings of the run. The default prints them. */
-  readonly report?: Report;
+  /** Gets the errors and warnings of the run. */
+  readonly report: Report;
   /** Returns what shows the run. `dashboard` comes from `clusterctl.yaml`. */
   screenFor(dashboard: DashboardConfig): Promise<Result<RunScreen, string>>;
 }
@@ -47,7 +47,7 @@ const flushTimeoutMs = 1_000;
 const readerTimeoutMs = 30_000;
 
 /** Resolves to the exit code when nothing of the run is alive any more. */
-export async function runHere({ options, flags, task, report = complain, screenFor }: RunHere): Promise<number> {
+export async function runHere({ options, flags, task, report, screenFor }: RunHere): Promise<number> {
   const reader = { report, checkKeys: keyProblems };
   const read = await planRun(options, reader);
   const plan = read.ok ? await withAutoPorts(read.value, reader) : read;
@@ -66,7 +66,7 @@ export async function runHere({ options, flags, task, report = complain, screenF
   }
   const run = opened.value;
   output.onClosed = (error) => {
-    if (isFull(error)) complain(warning(`cannot write to standard output: ${messageOf(error)}`));
+    if (isFull(error)) report(qualifier('other-command', `cannot write to standard output: ${messageOf(error)}`));
     else run.stop();
   };
   process.stderr.on('error', (error) => {

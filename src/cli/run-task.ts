@@ -1,7 +1,9 @@
 /** The task for which a run is started: to report readiness to a parent, or to run a test command. */
-import { warning } from '../base/notice.ts';
+
+import { qualifier } from '../base/qualifier.ts';
 import { err, type Result } from '../base/result.ts';
 import { untilReady } from '../run/ready.ts';
+import type { Report } from '../run/report.ts';
 import type { Run } from '../run/run.ts';
 import { alarmWarnings } from '../supervisor/observe/cluster-progress.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
@@ -24,11 +26,13 @@ const statusTimeoutMs = 1_000;
 export async function becomeReady(
   run: Run,
   timeoutMs: number,
+  report: Report,
   only?: readonly SupervisedProcess[],
 ): Promise<Result<void, number>> {
   const ready = await untilReady(run, timeoutMs, only);
   if (ready.ok) {
-    for (const text of alarmWarnings(await run.observer.pollRoles(statusTimeoutMs))) complain(warning(text));
+    for (const text of alarmWarnings(await run.observer.pollRoles(statusTimeoutMs)))
+      report(qualifier('degraded-cluster', text));
     return ready;
   }
   const { type, reason, words, removed } = ready.error;
@@ -37,8 +41,8 @@ export async function becomeReady(
     const { name, entry } = removed.spec;
     const dependent = others.find(({ spec, dormant }) => !dormant && spec.dependsOn.includes(name));
     if (dependent === undefined) {
-      complain(warning(reason));
-      return becomeReady(run, timeoutMs, others);
+      report(qualifier('degraded-cluster', reason));
+      return becomeReady(run, timeoutMs, report, others);
     }
     complain(
       `${dependent.spec.name} needs ${name}: start only ${entry} first, as in clusterctl start --detach ${entry}`,

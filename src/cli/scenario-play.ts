@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errnoCode } from '../base/go/errno.ts';
-import { isWarning, type Notice, noticeText, warning } from '../base/notice.ts';
-import { mergedPolicy, type WarningPolicy } from '../base/qualifier.ts';
+import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
+import { mergedPolicy, qualifier, type WarningPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
@@ -63,8 +63,8 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   const noVerdict = (...more: string[]) =>
     redactor.redact(withoutVerdict(file, options, startMs, [...reasons, ...more]));
   const report = (notice: Notice) => {
-    if (isWarning(notice)) qualifiers.push(notice);
-    hasWarnedOfEnd ||= isWarning(notice) && interrupted.aborted;
+    if (isQualifier(notice)) qualifiers.push(notice);
+    hasWarnedOfEnd ||= isQualifier(notice) && interrupted.aborted;
     reasons.push(noticeText(notice));
     screen.report(redactor.redact(notice));
   };
@@ -136,9 +136,9 @@ function isSystemError(error: unknown): boolean {
   return /^E[A-Z0-9]+$/.test(errnoCode(error) ?? '');
 }
 
-/** The verdict is worth more than its evidence, so it is only a warning if that cannot be written. */
+/** The verdict is worth more than its evidence, so it is only a hint if the evidence cannot be written. */
 function evidenceIsMissing(error: unknown): void {
-  complain(warning(`cannot write all of the evidence: ${messageOf(error)}`));
+  complain(qualifier('incomplete-evidence', `cannot write all of the evidence: ${messageOf(error)}`));
 }
 
 /** Adds what an interrupted run has seen to the result that says why it has no verdict. */

@@ -3,7 +3,7 @@
  */
 
 import { goScalar } from '../base/files/go-yaml.ts';
-import type { Problem } from '../base/files/problem.ts';
+import { type Problem, severityOf } from '../base/files/problem.ts';
 import { YamlText } from '../base/files/yaml.ts';
 import { ok, type Result } from '../base/result.ts';
 import { suggest } from '../base/suggest.ts';
@@ -62,7 +62,13 @@ export function parseSettings(file: string, text: string): SettingsFile {
   const problems: Problem[] = [];
   const settings: FileSetting[] = [];
   const report = (offset: number, severity: Problem['severity'], message: string) =>
-    problems.push({ file, ...yaml.position(offset), severity, code: 'settings', message });
+    problems.push({
+      file,
+      ...yaml.position(offset),
+      ...severityOf(severity, 'ignored-flag'),
+      code: 'settings',
+      message,
+    });
   const content = yaml.read((scalar) => {
     const value = goScalar(scalar);
     return value === null ? null : { written: scalar.source ?? '', meant: String(value) };

@@ -1,7 +1,7 @@
 /** Prints the warnings of `clusterctl test`, which shows no output of its processes, and applies `--fail-on-warnings`. */
 
-import { isWarning } from '../base/notice.ts';
-import { preventsPass, type Qualifier, type WarningPolicy } from '../base/qualifier.ts';
+import { isQualifier, noticeText } from '../base/notice.ts';
+import { preventsPass, type Qualifier, stackHints, type WarningPolicy } from '../base/qualifier.ts';
 import { historyClock } from '../chaos/clock.ts';
 import { isWaitState } from '../chaos/runner/faults/check-timing.ts';
 import { TestJudge } from '../chaos/runner/test-judge.ts';
@@ -19,8 +19,10 @@ export class TestWarnings {
   }
 
   readonly report: Report = (notice) => {
-    if (isWarning(notice)) this.#qualifiers.push(notice);
-    complain(notice);
+    complain(noticeText(notice));
+    if (!isQualifier(notice)) return;
+    for (const hint of stackHints(notice, this.#policy)) complain(hint);
+    this.#qualifiers.push(notice);
   };
 
   /** Watches the run until it ends. The returned function reports on the test, once its command has exited. */

@@ -1,10 +1,10 @@
 /** The flags that turn warnings into a result other than a pass. */
 
-import { parseAcceptedCode, type QualifierCode, type WarningPolicy } from '../base/qualifier.ts';
+import { type AcceptedCode, parseAcceptedCode, type WarningPolicy } from '../base/qualifier.ts';
 import { ok, type Result } from '../base/result.ts';
 import { type Flag, listFlag, switchFlag, type Values } from './flags.ts';
 
-const acceptFlag: Flag<readonly QualifierCode[]> = {
+const acceptFlag: Flag<readonly AcceptedCode[]> = {
   ...listFlag('Let these warnings pass: codes, separated by commas', 'CODES'),
   default: [],
   parse: parseCodes,
@@ -26,7 +26,7 @@ export function policyOf(flags: Values<typeof warningFlags>): Partial<WarningPol
   return { ...(failOnWarnings !== null && { failOnWarnings }), acceptWarnings: flags['accept-warnings'] };
 }
 
-function parseCodes(text: string, earlier: readonly QualifierCode[]): Result<readonly QualifierCode[], string> {
+function parseCodes(text: string, earlier: readonly AcceptedCode[]): Result<readonly AcceptedCode[], string> {
   const codes = [...earlier];
   for (const word of text.split(',')) {
     const code = parseAcceptedCode(word.trim());

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { forgetNamedPipes } from '../base/files/piped-files.ts';
 import type { StartInProcess } from '../base/in-process.ts';
-import { isWarning, type Notice, noticeText } from '../base/notice.ts';
+import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -99,7 +99,7 @@ async function host(request: ClusterRequest, inProcess: StartInProcess | null): 
   /** Those that the program has not been told yet. */
   const qualifiers: Qualifier[] = [];
   const onNotice = (notice: Notice) => {
-    if (isWarning(notice))
+    if (isQualifier(notice))
       qualifiers.push({ ...notice, text: plainText(notice.text), place: notice.place && plainText(notice.place) });
     report(notice);
   };

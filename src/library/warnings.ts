@@ -1,10 +1,10 @@
 /** The qualifiers of one cluster's tests: shows each, and turns them into an error if `failOnWarnings` says so. */
 import {
+  type AcceptedCode,
   atPlace,
   parseAcceptedCode,
   preventsPass,
   type Qualifier,
-  type QualifierCode,
   qualifier,
   qualifierLine,
   qualifiersOf,
@@ -40,7 +40,7 @@ export class Warnings {
   readonly #policy: WarningPolicy;
   readonly #show: ShowQualifier;
   /** The codes that only the current test accepts. */
-  #accepted: readonly QualifierCode[] = [];
+  #accepted: readonly AcceptedCode[] = [];
   /** The lines of the current test's items, so that each counts once. */
   readonly #known = new Set<string>();
   /** The items that no call has judged yet. */
@@ -91,7 +91,7 @@ export class Warnings {
   }
 
   /** Accepts these codes for all of the current test, also for its earlier warnings. */
-  accept(codes: readonly QualifierCode[]): void {
+  accept(codes: readonly AcceptedCode[]): void {
     this.#accepted = [...this.#accepted, ...codes];
   }
 
@@ -132,7 +132,7 @@ export class Warnings {
 }
 
 /** Throws a TypeError unless `words` is a list of codes that can be accepted. */
-export function acceptedCodes(words: unknown): readonly QualifierCode[] {
+export function acceptedCodes(words: unknown): readonly AcceptedCode[] {
   if (!Array.isArray(words)) throw new TypeError("acceptWarnings: expected a list of codes, such as ['crash']");
   return words.map((word: unknown) => {
     const code = parseAcceptedCode(String(word));

@@ -1,8 +1,10 @@
 /** Replaces `--base-port auto` by the ports of the checkout, for a run that is about to start. */
+
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { peekProjectFile } from '../base/files/piped-files.ts';
-import { isWarning, type Warning, warning } from '../base/notice.ts';
+import { isQualifier } from '../base/notice.ts';
+import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { portsOf } from '../supervisor/config/ports.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
@@ -37,20 +39,22 @@ export async function withAutoPorts(plan: RunPlan, reader: Reader): Promise<Resu
   };
   const clusters = knownClustersFolder(process.env);
   const folder = join(clusters === null ? stateDirOf(options) : dirname(clusters), 'ports');
-  const basePort = await reserveBasePort(request, folder, (message) => reader.report(warning(message)));
+  const basePort = await reserveBasePort(request, folder, (message) =>
+    reader.report(qualifier('other-command', message)),
+  );
   if (!basePort.ok) {
     reader.report(basePort.error);
     return err('failed');
   }
   // The first plan has reported the warnings.
-  const report: Reader['report'] = (notice) => isWarning(notice) || reader.report(notice);
+  const report: Reader['report'] = (notice) => isQualifier(notice) || reader.report(notice);
   const moved = await planRun({ ...options, basePort: basePort.value, movesServerPorts: true }, { ...reader, report });
   if (moved.ok) for await (const notice of movedPortNotices(plan, moved.value)) reader.report(notice);
   return moved;
 }
 
 /** Says which literal ports have moved, and what to change where one still ties the checkouts together. */
-async function* movedPortNotices(original: RunPlan, moved: RunPlan): AsyncGenerator<string | Warning> {
+async function* movedPortNotices(original: RunPlan, moved: RunPlan): AsyncGenerator<string | Qualifier> {
   let mentions: readonly PortMention[] | undefined;
   for (const spec of moved.planned.specs.filter(({ instance }) => instance === 1)) {
     const { name, command } = spec;
@@ -59,13 +63,17 @@ async function* movedPortNotices(original: RunPlan, moved: RunPlan): AsyncGenera
     const port = serverPort(command);
     const [, literal] = /\s(?:-p|--port)[ =](\d{4,5})\b/.exec(command) ?? [];
     if (port === null && literal !== undefined)
-      yield warning(`${name} has port ${literal} in every checkout: if it listens there, write $PORT in its command`);
+      yield qualifier(
+        'other-command',
+        `${name} has port ${literal} in every checkout: if it listens there, write $PORT in its command`,
+      );
     if (before === null || before === port) continue;
     if (port !== null) yield `${name} gets port ${port} instead of ${before}, because the base port is auto`;
     const [variable] = Object.keys(portVariables([{ ...spec, port: port ?? spec.port }]));
     const places = placesNaming(before, moved);
     for (const place of places)
-      yield warning(
+      yield qualifier(
+        'other-command',
         `${place} still names port ${before}: write $${variable} there, or $PORT in the settings of ${name}`,
       );
     mentions ??= (await import('../supervisor/ports/port-mentions.ts')).portMentions(
@@ -76,7 +84,8 @@ async function* movedPortNotices(original: RunPlan, moved: RunPlan): AsyncGenera
       // The supervisor overrides PORT.
       if (named !== before || reported.has(file) || assigned === 'PORT' || places.includes(assigned)) continue;
       reported.add(file);
-      yield warning(
+      yield qualifier(
+        'other-command',
         `${relative('.', file)}:${line} still names port ${before}: read the port of ${name} from the variable ${variable} there`,
       );
     }

@@ -2,7 +2,7 @@
  * Keeps a run reachable at the private socket of its source. Another run may have the socket first, and the system deletes its folder when
  * the user logs out. So the run checks now and then whether it has to listen again.
  */
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
 import { noteOrigin } from '../supervisor/control/origin.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
@@ -66,6 +66,8 @@ export class ControlSocket {
     const { pid, startedAt: since } = listening.by;
     this.#holder = pid;
     const source = sourceText(this.#source);
-    this.#report(warning(`${source} is run by process ${pid} already, since ${since}; \`run\` commands go there`));
+    this.#report(
+      qualifier('other-run', `${source} is run by process ${pid} already, since ${since}; \`run\` commands go there`),
+    );
   }
 }

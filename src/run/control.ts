@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import type { Activity } from '../base/activity.ts';
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -91,7 +91,7 @@ export async function openControl(
     if (options.tcp !== null) port = await onPort(run.source, options.tcp, options.tokenFile, handler, report);
   } catch (error) {
     const reason = messageOf(error);
-    report(warning(`no remote control: ${reason} (--control=false turns it off)`));
+    report(qualifier('no-control', `no remote control: ${reason} (--control=false turns it off)`));
   }
   return {
     get isOpen() {

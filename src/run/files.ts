@@ -1,6 +1,8 @@
 /** Rereads the files of a run on a reload, and when processes are started, restarted or scaled. */
+
 import { hasNamedPipes, peekProjectFile } from '../base/files/piped-files.ts';
-import { type Notice, noticeText, warning } from '../base/notice.ts';
+import { type Notice, noticeText } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { RunFiles } from '../supervisor/commands.ts';
@@ -61,7 +63,9 @@ export class SourceFiles implements RunFiles {
       return read;
     }
     if (this.#config.basePort !== this.#initialBasePort)
-      this.#reader.report(warning('basePort has changed, which takes effect when the run is started again'));
+      this.#reader.report(
+        qualifier('ignored-setting', 'basePort has changed, which takes effect when the run is started again'),
+      );
     reportAll(warningsOf(read.value), this.#reader.report);
     this.#specs = read.value.map(({ spec }) => spec);
     return ok(read.value.map(({ process }) => process));

@@ -1,6 +1,6 @@
 /** Writes the log history that `clusterctl logs` reads. A write error does not stop the run. */
 
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
 import { controlFolder, type Source } from '../supervisor/control/path.ts';
 import { type HistoryLimits, historyFolder } from '../supervisor/history/files.ts';
@@ -32,7 +32,8 @@ export function openHistory(source: Source, limits: HistoryLimits | null, report
     const lock = lockHistory(folder.value);
     if (lock.type === 'taken') {
       report(
-        warning(
+        qualifier(
+          'not-saved',
           `no log history: process ${lock.pid} already writes the history of this Procfile; use -p NUMBER for a separate history`,
         ),
       );
@@ -72,7 +73,8 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, rep
       if (known !== undefined || openError !== undefined) return known ?? null;
       try {
         const writer = new HistoryWriter(folder, name, limits, pool);
-        writer.onFailed = (error) => report(warning(`the log history of ${name} is interrupted: ${messageOf(error)}`));
+        writer.onFailed = (error) =>
+          report(qualifier('not-saved', `the log history of ${name} is interrupted: ${messageOf(error)}`));
         writer.relock = relock;
         writers.set(name, writer);
         return writer;
@@ -98,5 +100,5 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, rep
 
 function cannot(error: unknown, report: Report): void {
   const reason = messageOf(error);
-  report(warning(`no log history: ${reason} (--history=false turns it off)`));
+  report(qualifier('not-saved', `no log history: ${reason} (--history=false turns it off)`));
 }

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type Warning, warning } from '../base/notice.ts';
+import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import type { Config } from '../supervisor/config/settings.ts';
 import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
 import type { RunOptions } from './options.ts';
@@ -11,7 +11,7 @@ import { processSettings } from './process-settings.ts';
 const bundled = ['etcd', 'etcdctl', 'etcdutl'];
 
 /** Returns a warning for each such path. It is no error, because another process may still build the program. */
-export function missingEtcdWarnings(specs: readonly Spec[], config: Config, options: RunOptions): Warning[] {
+export function missingEtcdWarnings(specs: readonly Spec[], config: Config, options: RunOptions): Qualifier[] {
   const texts = specs.flatMap((spec) => {
     const [word, program] = [programWord(spec.command), programOf(spec.command)];
     // The shell works out paths with variables.
@@ -19,5 +19,5 @@ export function missingEtcdWarnings(specs: readonly Spec[], config: Config, opti
     if (existsSync(resolve(processSettings(spec, config, options).cwd, word))) return [];
     return [`there is no ${word}: write \`${program}\` in its place in the Procfile, to run the bundled one`];
   });
-  return [...new Set(texts)].map((text) => warning(text));
+  return [...new Set(texts)].map((text) => qualifier('missing-program', text));
 }

@@ -1,6 +1,3 @@
-/** Turns a plan into a run. Whoever opens a run also starts and closes it. */
-
-import { warning } from '../base/notice.ts';
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
@@ -63,7 +60,7 @@ async function portsAreFree(prepared: readonly Prepared[], report: Report): Prom
   );
   if (others.length === 0) return true;
   const { refused, warnings } = await portConflicts(others.map(({ process }) => process));
-  for (const text of warnings) report(warning(text));
+  for (const text of warnings) report(qualifier('port-in-use', text));
   for (const [name, reasons] of refused) for (const reason of reasons) report(`${name}: ${reason}`);
   return refused.size === 0;
 }

@@ -1,5 +1,5 @@
 /** Decides whose disks a run traces, and builds the tracer only if there are any. */
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err } from '../base/result.ts';
 import type { Feature } from '../base/system/platform.ts';
 import { DiskTracers, tracingIsOff } from '../faults/disk/tracers.ts';
@@ -26,7 +26,7 @@ export async function openTracers(plan: RunPlan, etcds: Etcds, report: Report): 
     ? participants.filter(hasDataFolder)
     : plannedFaults.flatMap((command) => tracedBy(command, participants));
   const entries = new Set(traced.map(({ entry }) => entry));
-  const warn = (message: string) => report(warning(`disks: ${message}`));
+  const warn = (message: string) => report(qualifier('no-tracer', `disks: ${message}`));
   const options = { entries: disks ? 'all' : entries, stateDir: stateDirOf(plan.options), warn } as const;
   if (!disks && entries.size === 0)
     return { tracers: new DiskTracers({ ...options, program: err(tracingIsOff) }), features: [] };

@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import { type Warning, warning } from '../base/notice.ts';
+import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { type Config, dependenciesOf, emptyConfig } from '../supervisor/config/settings.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
@@ -253,12 +253,13 @@ export function basePortIn(
 }
 
 /** Returns a warning if the PORT of an env file would be the base port, but is not a number. */
-export function unusedPortWarnings(options: RunOptions, variables: readonly Variable[]): readonly Warning[] {
+export function unusedPortWarnings(options: RunOptions, variables: readonly Variable[]): readonly Qualifier[] {
   const port = variables.findLast(({ key, shadowedBy }) => key === 'PORT' && shadowedBy === null);
   const counts = options.setPorts && basePortIn(options, { PORT: '1' }) !== null;
   if (!counts || !port?.value || basePortIn(options, { PORT: port.value }) !== null) return [];
   return [
-    warning(
+    qualifier(
+      'env-line',
       'PORT is not a number, so it does not set the base port: write it as in PORT=3000',
       `${port.file}:${port.line}`,
     ),
@@ -314,7 +315,8 @@ export async function deleteClusterData(
   if (own.length > 0) {
     const names = own.map(({ name }) => name).join(', ');
     report(
-      warning(
+      qualifier(
+        'ignored-setting',
         `--fresh keeps the data of ${names}: it resets only generated clusters (-m, --members), so delete other data folders by hand`,
       ),
     );

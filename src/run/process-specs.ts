@@ -1,6 +1,7 @@
 /** Works out everything that is needed to start the processes of a run: ports, environment, folder and ready check. */
 
-import { type Notice, warning } from '../base/notice.ts';
+import type { Notice } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { tryOr } from '../base/try-or.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
@@ -58,7 +59,7 @@ export interface Prepared {
 /** Returns what the user should know about these processes, once for each entry. */
 export function warningsOf(prepared: readonly Prepared[]): readonly Notice[] {
   const texts = prepared.flatMap(({ spec, unset = [] }) => unset.map((text) => `${spec.entry}: ${text}`));
-  return [...new Set(texts)].map((text) => warning(text));
+  return [...new Set(texts)].map((text) => qualifier('unset-variable', text));
 }
 
 /** What the processes of a run have in common. */

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { descriptorOf, type PipeWait, peekProjectFile, readProjectFile } from '../base/files/piped-files.ts';
 import { yamlBytesMax } from '../base/files/text-file.ts';
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
@@ -65,7 +65,7 @@ export async function readConfig(
     return ok({ config: emptyConfig, fits: () => true });
   const other = join(dirname(file), otherSpelling);
   if (options.config === null && file !== other && existsSync(other))
-    report(warning(`${other} is ignored, because there is ${file}: keep one of them`));
+    report(qualifier('ignored-file', `${other} is ignored, because there is ${file}: keep one of them`));
   const trust = options.config === null ? checkTrust(file, options) : null;
   if (trust?.ok === false) {
     report(`${trust.error}, or name the file with --config`);

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { readProjectFile } from '../base/files/piped-files.ts';
 import { errnoCode } from '../base/go/errno.ts';
-import { type Warning, warning } from '../base/notice.ts';
+import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
@@ -35,7 +35,7 @@ export function readEnvFiles(
 ): Result<readonly Variable[], Refusal> {
   const rules = options.envRules;
   if (rules !== 'overmind' && options.members === null && options.envFiles === null && existsSync(overmindFile))
-    report(warning(`${overmindFile} is ignored: --env-rules overmind reads it`));
+    report(qualifier('ignored-file', `${overmindFile} is ignored: --env-rules overmind reads it`));
   const files: EnvFile[] = [];
   const known = { ...environment };
   for (const { name, isNamed } of wantedFiles(options, known)) {
@@ -71,14 +71,16 @@ export function unusedPathWarnings(
   variables: readonly Variable[],
   ownFiles: readonly string[],
   path = process.env['PATH'],
-): readonly Warning[] {
+): readonly Qualifier[] {
   const assignments = variables.filter(({ key }) => key === 'PATH');
   const last = assignments.at(-1);
   const isUsed = ({ shadowedBy, value, file }: Variable) =>
     shadowedBy === null || value === path || ownFiles.some((own) => resolve(own) === resolve(file));
   if (last === undefined || assignments.some(isUsed)) return [];
   const remedy = 'move it to defaults.env in clusterctl.yaml, as in PATH: ./bin:$PATH';
-  return [warning(`${last.file}:${last.line}: PATH is not used, because the environment has one: ${remedy}`)];
+  return [
+    qualifier('env-line', `${last.file}:${last.line}: PATH is not used, because the environment has one: ${remedy}`),
+  ];
 }
 
 /** Yields the files to read. By overmind's rules a file may choose later ones, so `known` has to get its variables before the next is taken. */

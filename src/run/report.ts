@@ -1,6 +1,8 @@
 /** How a run tells people what they should know: warnings, and the reasons why it cannot do something. */
+
 import { noticeOf, type Problem } from '../base/files/problem.ts';
-import type { Notice } from '../base/notice.ts';
+import { isQualifier, type Notice } from '../base/notice.ts';
+import type { QualifierCode } from '../base/qualifier.ts';
 
 /** Shows a sentence to the user. */
 export type Report = (notice: Notice) => void;
@@ -16,9 +18,17 @@ export function reportProblems(problems: readonly Problem[], report: Report): vo
   reportAll(problems.map(noticeOf), report);
 }
 
-/** Does the same for any notices. */
-export function reportAll(notices: readonly Notice[], report: Report): void {
-  for (const notice of notices.slice(0, problemsShownMax)) report(notice);
-  const more = notices.length - problemsShownMax;
+/** Does the same for any notices. The first qualifier of each code is never left out, because a test judges it. */
+export function reportAll<N extends Notice>(
+  notices: readonly N[],
+  report: (notice: NoInfer<N> | string) => void,
+): void {
+  const codes = new Set<QualifierCode>();
+  let more = 0;
+  for (const [at, notice] of notices.entries()) {
+    if (at < problemsShownMax || (isQualifier(notice) && !codes.has(notice.code))) report(notice);
+    else more++;
+    if (isQualifier(notice)) codes.add(notice.code);
+  }
   if (more > 0) report(`… and ${more} more problems`);
 }

@@ -1,7 +1,7 @@
 /** Opens the resources that the processes of a run share: etcd binaries, admin sockets, the fabric and the relay. */
 
 import { join } from 'node:path';
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { Feature } from '../base/system/platform.ts';
 import { within } from '../base/within.ts';
@@ -59,7 +59,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
   const hasFaults = options.links || options.plannedFaults.length > 0;
   const hasClients = planned.specs.some((spec) => programOf(spec.command) !== 'etcd');
   const proxyWarning = hasFaults && hasClients ? loopbackProxyWarning(plan.environment) : null;
-  if (proxyWarning !== null) report(warning(proxyWarning));
+  if (proxyWarning !== null) report(qualifier('http-proxy', proxyWarning));
   const ports = new Set<number>();
   const services = new ServiceMonitor();
   const sharing = new SharingCheck(options, admin?.path ?? null, report);
@@ -107,6 +107,6 @@ function wantsRelay(plan: RunPlan, etcds: Etcds): boolean {
 function adminFolder(report: Report): AdminFolder | null {
   const folder = openAdminFolder();
   if (folder.ok) return folder.value;
-  report(warning(`faults do not work, and elections are reported late: ${folder.error}`));
+  report(qualifier('no-control', `faults do not work, and elections are reported late: ${folder.error}`));
   return null;
 }

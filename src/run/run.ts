@@ -6,7 +6,6 @@ import { Activity } from '../base/activity.ts';
 import { displayWidth } from '../base/display-width.ts';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { launch } from '../base/launch/handover.ts';
-import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -480,7 +479,7 @@ export class Run {
     );
     const names = members.map(({ name }) => name);
     for (const text of removalWarnings(stateDirOf(this.options), names, this.options.isIsolated))
-      this.#report(warning(text));
+      this.#report(qualifier('missing-member', text));
   }
 
   /** Watches the members all the time. They have no output, so their logs show what is observed of them. */

@@ -1,9 +1,10 @@
 /** Joins the declared services to a run: finds their addresses, and leads processes to them through the relay. */
+
 import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import { warning } from '../base/notice.ts';
+import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Relay } from '../faults/links/relay.ts';
 import { relayHost } from '../faults/proxy/link-policy.ts';
@@ -53,7 +54,7 @@ export function planServices(
     }
     services.push(service.value);
   }
-  for (const message of unsetServiceMessages(services)) report(warning(message, file));
+  for (const message of unsetServiceMessages(services)) report(qualifier('unset-variable', message, file));
   return ok(services);
 }
 

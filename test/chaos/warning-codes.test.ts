@@ -21,8 +21,27 @@ import { plainDraw, simulateRun, simulateSearch } from './verdict/simulated-sear
 /** A session is the library. `trial` is a warning about the steps that a search has generated. */
 type EntryPoint = 'scenario' | 'search' | 'trial' | 'test' | 'library';
 
+const everywhere = ['scenario', 'search', 'test', 'library'] as const;
+
 const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
-  stack: ['scenario', 'search', 'test', 'library'],
+  'changes-data': everywhere,
+  'unseen-data': everywhere,
+  'bypassed-cluster': everywhere,
+  'stray-etcdctl': everywhere,
+  'port-in-use': everywhere,
+  'other-run': everywhere,
+  'ignored-file': everywhere,
+  'procfile-line': everywhere,
+  'env-line': everywhere,
+  'unset-variable': everywhere,
+  'ignored-setting': everywhere,
+  'missing-program': everywhere,
+  'missing-member': everywhere,
+  'not-saved': everywhere,
+  'no-control': everywhere,
+  'no-tracer': everywhere,
+  'http-proxy': everywhere,
+  'relay-error': everywhere,
   'no-tap': ['scenario', 'search', 'test', 'library'],
   'out-of-reach': ['search'],
   'unknown-option': ['library'],
@@ -113,6 +132,6 @@ it.each(warningCodes.flatMap((code) => (table[code] ?? []).map((entry) => [code,
 
 it('a search leaves out what has its place in the file of a trial', () => {
   const places = ['trial.yaml', 'trial.yaml:3', 'Procfile:1'];
-  const kept = places.map((place) => trialQualifier(qualifier('stack', '', place), 'trial.yaml')?.place);
+  const kept = places.map((place) => trialQualifier(qualifier('procfile-line', '', place), 'trial.yaml')?.place);
   expect(kept).toEqual([undefined, undefined, 'Procfile:1']);
 });

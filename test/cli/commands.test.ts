@@ -106,8 +106,8 @@ describe('a flag', () => {
 
   it('is named in its warning as it was typed, with the command', async () => {
     expect(await warnings('-p', '9000', 'chaos', 'lint', '--no-color', 'x.yaml')).toEqual([
-      'warning: -p has no effect on chaos lint',
-      'warning: --no-color has no effect on chaos lint',
+      'hint: -p has no effect on chaos lint',
+      'hint: --no-color has no effect on chaos lint',
     ]);
   });
 });

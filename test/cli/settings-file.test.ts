@@ -44,8 +44,8 @@ describe('a settings file', () => {
     expect(read('.goreman', 'procfil: x\nargs: [a]\n  \nbaseport: many\nport: {a: 1}\n')).toEqual({
       settings: [],
       problems: [
-        '.goreman:1:1: warning: unknown setting procfil is ignored: did you mean procfile?',
-        '.goreman:2:1: warning: args is ignored, because clusterctl does not support it',
+        '.goreman:1:1: hint: unknown setting procfil is ignored: did you mean procfile?',
+        '.goreman:2:1: hint: args is ignored, because clusterctl does not support it',
         '.goreman:4:11: baseport: expected a port number or auto',
         '.goreman:5:1: port: expected one value',
       ],

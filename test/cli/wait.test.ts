@@ -35,7 +35,7 @@ function status(name: string, more: Partial<ProcessStatus>): ProcessStatus {
 
 async function wait(...argv: readonly string[]): Promise<number> {
   const flags = valuesOf(command.flags, (await parsed('wait', ...argv)).given);
-  return command.run({ words: [], flags, from: '.', typed: new Map(), settings: [], commands });
+  return command.run({ words: [], flags, from: '.', typed: new Map(), settings: [], hints: [], commands });
 }
 
 /** Keeps expected errors out of the test runner's output, until the test ends. */

@@ -515,7 +515,7 @@ const exploreSchema = z
   .partial();
 
 const acceptedCodeSchema = z.enum(
-  qualifierCodes.filter((code) => parseAcceptedCode(code).ok),
+  [...qualifierCodes, 'stack' as const].filter((code) => parseAcceptedCode(code).ok),
   {
     error: ({ input }) => {
       const parsed = parseAcceptedCode(String(input));

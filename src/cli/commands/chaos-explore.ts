@@ -7,8 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { descriptorOf } from '../../base/files/piped-files.ts';
 import { formatProblem } from '../../base/files/problem.ts';
-import { warning } from '../../base/notice.ts';
-import { mergedPolicy } from '../../base/qualifier.ts';
+import { type Hint, mergedPolicy, qualifier } from '../../base/qualifier.ts';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -53,19 +52,22 @@ import {
 } from '../flags.ts';
 import { HostConsent } from '../host-consent.ts';
 import { printResult, wantsJson } from '../output.ts';
+import { clusterFlags, readScenarios, withHints } from '../read-scenarios.ts';
 import { remoteFlags } from '../remote-flags.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
 import { tableLines } from '../table.ts';
 import { policyOf, warningFlags } from '../warning-flags.ts';
-import { clusterFlags, readScenarios } from './chaos-lint.ts';
 import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-run.ts';
 
 const forDefaultMs = 10 * 60_000;
 const outDefault = 'found';
 const remoteRefusal =
   'chaos explore does not run on a remote cluster, because it kills members and rolls back data: remove';
-const passwordWarning = `--action contains a credential, which found scenarios mask: to run them, use a variable for it, or write ${actionsFile} with chaos init --action`;
+const passwordHint = qualifier(
+  'incomplete-scenario',
+  `--action contains a credential, which found scenarios mask: to run them, use a variable for it, or write ${actionsFile} with chaos init --action`,
+);
 
 const ownFlags = {
   ...actionFlags,
@@ -113,7 +115,8 @@ $CLUSTERCTL_ACTION_ID is new in each execution. FILE is a scenario with probes.
 Exit codes: 0 passed, 1 failed, 2 invalid input, 3 inconclusive.`,
   operands: [{ type: 'files' }],
   flags: ownFlags,
-  async run({ words: [file, another], flags }) {
+  isTest: true,
+  async run({ words: [file, another], flags, hints }) {
     if (another !== undefined) return misused(`unexpected argument ${another}: chaos explore takes one scenario file`);
     if (file !== undefined && flags.action.length > 0)
       return misused(`unexpected argument ${file}: --action takes one quoted command, and replaces the scenario file`);
@@ -124,14 +127,10 @@ Exit codes: 0 passed, 1 failed, 2 invalid input, 3 inconclusive.`,
     if (flags.plan && (flags.report ?? flags.junit) !== null)
       return misused('--plan runs no trials, so it cannot write a report: remove --report and --junit');
     const procfile = flags.procfile ?? (file === undefined ? flags.fileDefaults.procfile : null) ?? null;
-    if (procfile !== null && descriptorOf(procfile) !== null)
-      complain(
-        warning(
-          'the Procfile comes from a pipe, so pass it with -f again when you run the scenarios that the search finds',
-        ),
-      );
     const given = await readSubject(file, clusterFlags({ ...flags, procfile }), flags);
     if (!given.ok) return refuse(given.error);
+    const ofInput = inputHints(given.value, procfile);
+    reportAll(ofInput, complain);
     const plan = await quietPlan(given.value, given.value.flags);
     const subject = completed(given.value, plan);
     if (!subject.ok) return refuse(subject.error);
@@ -142,7 +141,13 @@ Exit codes: 0 passed, 1 failed, 2 invalid input, 3 inconclusive.`,
     if (!folder.ok) return refuse([folder.error]);
     // Errors are reported at their positions in the user's original file.
     const scenario = { ...subject.value.scenario, explore, problemsOf: given.value.scenario.problemsOf };
-    return search({ ...subject.value, scenario }, redactorOf(given.value, plan), plan, folder.value, flags);
+    return search(
+      withHints({ ...subject.value, scenario }, [...hints, ...ofInput]),
+      redactorOf(given.value, plan),
+      plan,
+      folder.value,
+      flags,
+    );
   },
 });
 
@@ -193,8 +198,7 @@ async function search(
   if (explored.ok && !(flags.plan && explored.value.timeSpent !== undefined)) {
     conclude(explored.value, redactor, folder, screen, flags);
     // The command that the last lines suggest would fail without this.
-    if (subject.isFromFlags && explored.value.findings.length > 0 && hasPasswords(subject.text))
-      complain(warning(passwordWarning));
+    if (subject.isFromFlags && explored.value.findings.length > 0 && hasPasswords(subject.text)) complain(passwordHint);
     return interrupted.signal.aborted ? interruptedCode() : exitCodes[explored.value.outcome];
   }
   if (flags.report === null) rmSync(folder, { recursive: true });
@@ -220,7 +224,7 @@ function conclude(
     if (isKept) writeReport(result, folder);
     else rmSync(folder, { recursive: true });
   } catch (error) {
-    complain(warning(`cannot write the report to ${folder}: ${messageOf(error)}`));
+    complain(qualifier('incomplete-evidence', `cannot write the report to ${folder}: ${messageOf(error)}`));
   }
   if (flags.junit !== null)
     writeJunit(
@@ -254,11 +258,19 @@ async function readSubject(
   if (given === undefined) return err([]);
   if (given.scenario.cluster.remote.endpoints !== undefined)
     return err([`${file}: ${remoteRefusal} cluster.endpoints`]);
-  if (given.scenario.steps.length > 0)
-    complain(
-      warning(`the steps of ${file} are ignored, because chaos explore chooses its own: use chaos run to run them`),
-    );
   return ok({ ...given, flags });
+}
+
+/** Says what the search, or a scenario that the search finds, leaves out of the user's input. */
+function inputHints({ file, text, scenario, isFromFlags }: Subject, procfile: string | null): readonly Hint[] {
+  const piped =
+    'the Procfile comes from a pipe, so pass it with -f again when you run the scenarios that the search finds';
+  const ignored = `the steps of ${file} are ignored, because chaos explore chooses its own: use chaos run to run them`;
+  return [
+    ...(procfile !== null && descriptorOf(procfile) !== null ? [qualifier('incomplete-scenario', piped)] : []),
+    ...(scenario.steps.length > 0 && !isFromFlags ? [qualifier('ignored-steps', ignored)] : []),
+    ...(isFromFlags && hasPasswords(text) ? [passwordHint] : []),
+  ];
 }
 
 async function procfileSubject(
@@ -274,7 +286,6 @@ async function procfileSubject(
   const text = isFromFlags ? scenarioOfCommands(actionCommandsOf(own), { procfile }) : 'cluster: {}\n';
   const parsed = parseScenario(file, text);
   if (!parsed.ok) return err(parsed.error.map(({ message }) => `--action: ${message}`));
-  if (hasPasswords(text)) complain(warning(passwordWarning));
   const mistakes = await scenarioProblems(parsed.value, file, flags);
   // Their places are in the text above, not in the Procfile.
   if (mistakes.length > 0)

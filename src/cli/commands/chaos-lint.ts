@@ -1,26 +1,15 @@
 /** `clusterctl chaos lint` prints the errors in scenarios. */
 
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { formatProblem, noticeOf } from '../../base/files/problem.ts';
-import { errnoText } from '../../base/go/errno.ts';
-import { isWarning, type Warning, warning } from '../../base/notice.ts';
-import type { Qualifier } from '../../base/qualifier.ts';
-import { err, ok, type Result } from '../../base/result.ts';
-import { tryOr } from '../../base/try-or.ts';
-import { errorsAndWarnings } from '../../chaos/runner/lint/lint.ts';
-import type { ClusterFlags } from '../../chaos/runner/options/run-options.ts';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { openFaults } from '../../chaos/scenario/ending.ts';
-import type { Step } from '../../chaos/scenario/scenario.ts';
-import { readScenarioFile, type ScenarioFile } from '../../chaos/scenario-file.ts';
-import { bareShareWarning } from '../../faults/planning/bare-share.ts';
+import type { ScenarioFile } from '../../chaos/scenario-file.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
-import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { printResult } from '../output.ts';
-import { type RemoteValues, remoteOptions } from '../remote-flags.ts';
+import { clusterFlags, readScenarios, scenarioFilesAt } from '../read-scenarios.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
+import { warn } from '../warn.ts';
 
 export const command = defineCommand({
   summary: 'Print the mistakes in scenarios, and run nothing',
@@ -31,71 +20,14 @@ export const command = defineCommand({
   async run({ words, flags }) {
     const paths = words.flatMap(scenarioFilesAt);
     const read = await readScenarios(paths, clusterFlags(flags));
-    if (read.ok) reportAll(read.value.flatMap(openEndWarnings), complain);
+    if (read.ok) reportAll(read.value.flatMap(openEndWarnings), warn);
     const files = paths.map((file, at) => ({ file, problems: read.ok ? [] : read.error[at] }));
     printResult(flags, { version: 1, valid: read.ok, files }, read.ok ? paths.map((file) => `${file}: ok`) : []);
     return read.ok ? exitCode.ok : exitCode.usage;
   },
 });
 
-/** Returns what the flags say about the cluster of every scenario. */
-export function clusterFlags(flags: ClusterFlags & RemoteValues): ClusterFlags {
-  // Scenarios resolve this path against the working folder.
-  const procfile = flags.procfile === '-' ? '/dev/stdin' : flags.procfile;
-  return { ...flags, procfile, remote: remoteOptions(flags, process.cwd()) };
-}
-
-/** Returns the YAML files in a folder, sorted by name, or the path itself if it is not a folder with YAML files. */
-export function scenarioFilesAt(path: string): readonly string[] {
-  const names = tryOr(() => readdirSync(path), []).filter((name) => /^(?!\.|clusterctl\.).*\.ya?ml$/.test(name));
-  names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
-  return names.length === 0 ? [path] : names.map((name) => join(path, name));
-}
-
-/** Reads all scenarios, or says what is wrong with them. The error has the problems of each file. */
-export async function readScenarios(
-  files: readonly string[],
-  flags: ClusterFlags,
-): Promise<Result<readonly ScenarioFile[], readonly (readonly string[])[]>> {
-  if (files.length === 0) complain('missing scenario file: pass one, or create one with clusterctl chaos init');
-  const read = await Promise.all(files.map((file) => checkScenario(file, flags)));
-  const problems = read.map((result) => (result.ok ? [] : result.error));
-  for (const ofFile of problems) reportAll(ofFile, complain);
-  const good = read.flatMap((result) => (result.ok ? [result.value] : []));
-  return good.length < Math.max(1, files.length) ? err(problems) : ok(good);
-}
-
-async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<ScenarioFile, readonly string[]>> {
-  const read = readScenario(file);
-  if (!read.ok) return read;
-
-  const { setup, steps } = read.value.scenario;
-  const problems = await errorsAndWarnings(read.value.scenario, file, flags);
-  const qualifiers = [...shareWarnings(file, [...setup, ...steps]), ...problems.map(noticeOf).filter(isWarning)];
-  reportAll(qualifiers, complain);
-
-  const errors = problems.filter(({ severity }) => severity === 'error');
-  return errors.length === 0 ? ok({ ...read.value, qualifiers }) : err(errors.map(formatProblem));
-}
-
-function openEndWarnings({ file, scenario }: ScenarioFile): readonly Warning[] {
+function openEndWarnings({ file, scenario }: ScenarioFile): readonly Qualifier[] {
   const text = 'the last fault has no `for`, so it may be healed before anything notices it: add one, as in for: 10s';
-  return openFaults(scenario.steps).map(({ line }) => warning(text, `${file}:${line}`));
-}
-
-function shareWarnings(file: string, steps: readonly Step[]): Qualifier[] {
-  return steps.flatMap(({ action, line }) => {
-    if ('steps' in action) return shareWarnings(file, action.steps);
-    const found = action.type === 'fault' ? bareShareWarning(action.command, action.text.split(' ')) : null;
-    return found === null ? [] : [{ ...found, place: `${file}:${line}` }];
-  });
-}
-
-function readScenario(file: string): Result<ScenarioFile, readonly string[]> {
-  try {
-    return readScenarioFile(file);
-  } catch (error) {
-    const isEmptyFolder = tryOr(() => statSync(file).isDirectory(), false) && scenarioFilesAt(file).includes(file);
-    return err([`${file}: ${errnoText(error)}${isEmptyFolder ? ', and has no scenarios (*.yaml)' : ''}`]);
-  }
+  return openFaults(scenario.steps).map(({ line }) => qualifier('other-command', text, `${file}:${line}`));
 }

@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errnoText } from '../../base/go/errno.ts';
-import { warning } from '../../base/notice.ts';
+import { type Hint, qualifier } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { clearFolder, folderName } from '../../chaos/evidence/folder.ts';
@@ -16,11 +16,11 @@ import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { durationFlag, numberFlag, switchFlag, textFlag, type Values } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
+import { clusterFlags, readScenarios, scenarioFilesAt, withHints } from '../read-scenarios.ts';
 import { type Played, play } from '../scenario-play.ts';
 import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
 import { policyOf, warningFlags } from '../warning-flags.ts';
-import { clusterFlags, readScenarios, scenarioFilesAt } from './chaos-lint.ts';
 
 export const exitCodes: Readonly<Record<Outcome, number>> = {
   passed: exitCode.ok,
@@ -56,16 +56,17 @@ export const command = defineCommand({
   example: 'clusterctl chaos run leader-loss.yaml --repeat 3',
   operands: [{ type: 'files' }],
   flags: ownFlags,
+  isTest: true,
   // Whatever a program of the user has left open must not keep this process alive.
-  async run({ words, flags }) {
-    const code = await runScenarios(words, flags);
+  async run({ words, flags, hints }) {
+    const code = await runScenarios(words, flags, hints);
     // A large result does not fit into the buffer of a pipe.
     if (process.stdout.writableLength > 0) await new Promise((resolve) => process.stdout.write('', resolve));
     return process.exit(code);
   },
 });
 
-async function runScenarios(files: readonly string[], flags: OwnValues): Promise<number> {
+async function runScenarios(files: readonly string[], flags: OwnValues, hints: readonly Hint[]): Promise<number> {
   if (flags.linger !== null && !flags['fail-fast']) return misused('--linger requires --fail-fast');
   const ofCluster = clusterFlags(flags);
   const read = await readScenarios(files.flatMap(scenarioFilesAt), ofCluster);
@@ -94,7 +95,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
       const seed = firstSeed + (repeats === null ? 0 : round);
       const keptIn =
         report === null || isSingle ? report : newFolder(join(report, folderName(file.scenario.name, seed)), folders);
-      const last = await play(file, {
+      const last = await play(withHints(file, hints), {
         seed,
         flags: ofCluster,
         policy: policyOf(flags),
@@ -154,12 +155,12 @@ function makeFolders(junit: string | null, report: string | null, isSingle: bool
   }
 }
 
-/** The verdict is worth more than the file, so it is only a warning if that cannot be written. */
+/** The verdict is worth more than the file, so it is only a hint if the file cannot be written. */
 export function writeJunit(file: string, results: readonly Redacted<ScenarioResult>[]): void {
   try {
     writeFileSync(file, junitXml(results));
   } catch (error) {
-    complain(warning(`cannot write the JUnit report ${file}: ${errnoText(error)}`));
+    complain(qualifier('incomplete-evidence', `cannot write the JUnit report ${file}: ${errnoText(error)}`));
   }
 }
 

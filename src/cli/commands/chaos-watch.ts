@@ -3,6 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { nodeClock } from '../../base/node-ports.ts';
+import type { Hint } from '../../base/qualifier.ts';
 import { ok, type Result } from '../../base/result.ts';
 import type { Slide } from '../../chaos/recording/slides.ts';
 import type { ClusterFlags } from '../../chaos/runner/options/run-options.ts';
@@ -20,13 +21,13 @@ import { oneOf } from '../completion/wanted.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { exitCode } from '../exit-codes.ts';
 import { unlisted, type Values } from '../flags.ts';
+import { clusterFlags, readScenarios, withHints } from '../read-scenarios.ts';
 import { dashboardAudience } from '../scenario-audience.ts';
 import { play } from '../scenario-play.ts';
 import { scenarioFlags, screenFlags } from '../shared-flags.ts';
 import { showDashboard } from '../show-dashboard.ts';
 import { abortOnSignal } from '../signals.ts';
 import { wantsDashboard } from '../terminal-use.ts';
-import { clusterFlags, readScenarios } from './chaos-lint.ts';
 import { exitCodes, seedMax } from './chaos-run.ts';
 
 const sentenceWidthMin = 20;
@@ -42,11 +43,12 @@ export const command = defineCommand({
   example: 'clusterctl chaos watch figure-8',
   operands: [oneOf(...lessonNames)],
   flags: ownFlags,
+  isTest: true,
   // As for `chaos run`, nothing that a program has left open may keep this process alive.
-  run: async ({ words, flags }) => process.exit(await watch(words, flags)),
+  run: async ({ words, flags, hints }) => process.exit(await watch(words, flags, hints)),
 });
 
-async function watch([name, another]: readonly string[], flags: OwnValues): Promise<number> {
+async function watch([name, another]: readonly string[], flags: OwnValues, hints: readonly Hint[]): Promise<number> {
   const screenValues = { ...flags, json: false, tui: flags.tui ?? true };
   if (name === undefined && wantsDashboard(screenValues)) return listLessons();
   const isKnown = lessonNames.some((one) => one === name) || (name !== undefined && existsSync(name));
@@ -82,7 +84,7 @@ async function watch([name, another]: readonly string[], flags: OwnValues): Prom
       screen,
       audience,
     };
-    const { type, result } = await play(file.value, {
+    const { type, result } = await play(withHints(file.value, hints), {
       ...options,
       seed: seed ?? randomInt(seedMax),
       interrupted: interrupted.signal,

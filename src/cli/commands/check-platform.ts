@@ -1,5 +1,6 @@
 /** `clusterctl check --platform` tries each feature that depends on the machine. */
-import { warning } from '../../base/notice.ts';
+
+import { qualifier } from '../../base/qualifier.ts';
 import { featureText, machineText } from '../../base/system/platform.ts';
 import { openCProgram } from '../../run/c-program.ts';
 import { diskFaults, droppedPackets, linkFaults, platformWith, terminals } from '../../run/features.ts';
@@ -10,6 +11,7 @@ import { tryTerminal } from '../../supervisor/process/on-terminal.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { type OutputValues, printResult } from '../output.ts';
+import { warn } from '../warn.ts';
 
 export async function checkPlatform(flags: OutputValues): Promise<number> {
   const problem = tapChoiceProblem();
@@ -31,7 +33,7 @@ export async function checkPlatform(flags: OutputValues): Promise<number> {
     terminals(await tryTerminal()),
   ]);
   const proxyWarning = loopbackProxyWarning(process.env);
-  if (proxyWarning !== null) complain(warning(proxyWarning));
+  if (proxyWarning !== null) warn(qualifier('http-proxy', proxyWarning));
   const lines = platform.features.flatMap((feature) => [
     featureText(feature),
     ...(feature.state === 'available' ? [] : [`  reason: ${feature.reason}`, `  remedy: ${feature.remedy}`]),

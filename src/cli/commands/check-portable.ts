@@ -1,4 +1,5 @@
 /** `clusterctl check --portable` shows how other tools would interpret the Procfile. */
+
 import { dirname, relative } from 'node:path';
 import { counted, listed } from '../../base/english.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
@@ -8,23 +9,23 @@ import { effective } from '../../supervisor/env-file/merge.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { comparePortability, type Difference, type Portability } from '../../supervisor/procfile/portable.ts';
 import { tools } from '../../supervisor/procfile/tools.ts';
-import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { type OutputValues, printResult } from '../output.ts';
+import { warn } from '../warn.ts';
 
 export function checkPortable(run: RunOptions, flags: OutputValues): number {
   const file = procfileOf(run);
-  const read = readProcfileText(file, complain);
+  const read = readProcfileText(file, warn);
   if (!read.ok) return exitCode[read.error];
   const { name, text, savedAs } = read.value;
   const parsed = parseProcfile(name, text);
   // Warnings would only repeat what the comparison says.
   const procfile = usable(
     { ...parsed, problems: parsed.problems.filter((problem) => problem.severity === 'error') },
-    complain,
+    warn,
   );
   if (!procfile.ok) return exitCode[procfile.error];
-  const variables = readEnvFiles(run, complain);
+  const variables = readEnvFiles(run, warn);
   if (!variables.ok) return exitCode[variables.error];
 
   const folder = file === '-' ? '' : relative('', dirname(file));

@@ -1,6 +1,7 @@
 /** `clusterctl check` reports what is wrong with the Procfile and `clusterctl.yaml`, or prints the entries. */
 
-import { isWarning, warning } from '../../base/notice.ts';
+import { isQualifier } from '../../base/notice.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import { withDeclaredFiles } from '../../run/declared-files.ts';
 import { missingEtcdWarnings } from '../../run/missing-etcd.ts';
 import { type RunOptions, stateDirOf } from '../../run/options.ts';
@@ -18,12 +19,12 @@ import { effective } from '../../supervisor/env-file/merge.ts';
 import { endpointsVariable, runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand } from '../command.ts';
-import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { switchFlag } from '../flags.ts';
 import { type OutputValues, printResult } from '../output.ts';
 import { runOptions } from '../run-options.ts';
 import { fileFlags, formationFlags, outputFlags } from '../shared-flags.ts';
+import { warn } from '../warn.ts';
 
 const projectFlagNames = [
   'procfile',
@@ -61,18 +62,19 @@ export const command = defineCommand({
 
 async function check(run: RunOptions, flags: OutputValues): Promise<number> {
   // Only `start` reports errors in env files, because they do not make the Procfile invalid.
-  const read = readEnvFiles(run, (notice) => isWarning(notice) && complain(notice));
+  const read = readEnvFiles(run, (notice) => isQualifier(notice) && warn(notice));
   const variables = read.ok ? read.value : [];
   // Nothing starts, so the state folder does not have to be trusted.
-  const plan = await planWithConfig({ ...run, stateDir: '' }, variables, { report: complain, checkKeys: keyProblems });
+  const plan = await planWithConfig({ ...run, stateDir: '' }, variables, { report: warn, checkKeys: keyProblems });
   if (!plan.ok) return exitCode[plan.error];
   const { config } = plan.value;
   const { specs, entries: names } = plan.value.planned;
-  reportAll(missingEtcdWarnings(specs, config, run), complain);
+  reportAll(missingEtcdWarnings(specs, config, run), warn);
   const env = { ...process.env, ...effective(variables) };
-  for (const text of leftAsText(config, env)) complain(warning(text, configFile(run)));
-  for (const text of unsetIn({ ...plan.value, environment: env, fileVariables: variables })) complain(warning(text));
-  const services = planServices(plan.value, env, complain);
+  for (const text of leftAsText(config, env)) warn(qualifier('unset-variable', text, configFile(run)));
+  for (const text of unsetIn({ ...plan.value, environment: env, fileVariables: variables }))
+    warn(qualifier('unset-variable', text));
+  const services = planServices(plan.value, env, warn);
   if (!services.ok) return exitCode[services.error];
   const unready: string[] = [];
   for (const spec of specs) {
@@ -85,7 +87,7 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
     if (!asked.ok) unready.push(`${spec.name}.${asked.error}`);
   }
   if (unready.length > 0) {
-    reportAll(unready, complain);
+    reportAll(unready, warn);
     return exitCode.failed;
   }
   return printResult(flags, { version: 1, entries: names }, [`valid procfile detected (${names.join(', ')})`]);

@@ -14,7 +14,6 @@ import { effective, type Variable } from '../../supervisor/env-file/merge.ts';
 import { textOf } from '../../supervisor/env-file/template.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand } from '../command.ts';
-import { complain } from '../complain.ts';
 import { enterProject } from '../enter-project.ts';
 import { exitCode } from '../exit-codes.ts';
 import { switchFlag, unlisted } from '../flags.ts';
@@ -22,6 +21,7 @@ import { printResult } from '../output.ts';
 import type { ExplainedSetting } from '../read-settings.ts';
 import { runOptions } from '../run-options.ts';
 import { fileFlags, formationFlags, outputFlags, processFlags, settingsFlags } from '../shared-flags.ts';
+import { warn } from '../warn.ts';
 
 /** `--explain` also says what these flags do to the variables, and to the settings files. */
 const explained = unlisted({ ...settingsFlags, ...formationFlags, 'state-dir': processFlags['state-dir'] });
@@ -41,7 +41,7 @@ export const command = defineCommand({
   async run({ flags, settings }) {
     const run = runOptions(flags);
     enterProject(run);
-    const read = readEnvFiles(await withDeclaredFiles(run), complain);
+    const read = readEnvFiles(await withDeclaredFiles(run), warn);
     if (!read.ok) return exitCode[read.error];
     const variables = effective(read.value);
     if (!flags.explain)

@@ -1,4 +1,5 @@
 /** `clusterctl events` follows what happens in a run: leaders, elections, faults, and members that start and end. */
+
 import { plainText } from '../../base/plain-text.ts';
 import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { followSupervisor } from '../../supervisor/control/client.ts';
@@ -6,13 +7,14 @@ import { eventText } from '../../supervisor/observe/event-text.ts';
 import { eventsMax } from '../../supervisor/observe/model.ts';
 import { runEventRecord } from '../../supervisor/output/ndjson-format.ts';
 import { defineCommand } from '../command.ts';
-import { complain, failed } from '../complain.ts';
+import { failed } from '../complain.ts';
 import { findSupervisorToShow, hasEnded } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { Values } from '../flags.ts';
 import { eventsGone } from '../observed-run.ts';
 import { wantsJson } from '../output.ts';
 import { lineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
+import { warn } from '../warn.ts';
 
 const ownFlags = { ...targetFlags, since: lineFlags.since, ...outputFlags };
 type OwnValues = Values<typeof ownFlags>;
@@ -39,7 +41,7 @@ async function events(flags: OwnValues): Promise<number> {
       : `${exactTimeOfDay(event.atMs)}  ${plainText(eventText(event))}\n`;
     process.stdout.write(line);
     if (past === 0) firstMs = event.atMs;
-    if (event.atMs < askedMs && ++past === eventsMax) complain(eventsGone(firstMs));
+    if (event.atMs < askedMs && ++past === eventsMax) warn(eventsGone(firstMs));
   });
   if (!followed.ok) return failed(followed.error);
   if (await hasEnded(target.value.status.pid)) return exitCode.ok;

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { adoptPipedFiles, descriptorOf, isPiped } from '../../base/files/piped-files.ts';
-import { warning } from '../../base/notice.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { suggest } from '../../base/suggest.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
@@ -36,6 +36,7 @@ import type { Values } from '../flags.ts';
 import { runOptions } from '../run-options.ts';
 import { fileFlags, runFlags } from '../shared-flags.ts';
 import { passSignalsOn } from '../signals.ts';
+import { warn } from '../warn.ts';
 
 const ownFlags = {
   ...fileFlags,
@@ -85,9 +86,9 @@ export async function exec(
         ofRun?.envFiles,
       ));
   const inherited = { ...(!hasOtherFiles && ofRun?.variables), ...process.env };
-  const variables = readEnvFiles(wanted, complain, inherited);
+  const variables = readEnvFiles(wanted, warn, inherited);
   if (!variables.ok) return exitCode[variables.error];
-  const read = await readConfig(wanted, { report: complain, checkKeys: () => [] });
+  const read = await readConfig(wanted, { report: warn, checkKeys: () => [] });
   // A broken file is an error only if the user has named it, because the command may need nothing of it.
   if (!read.ok && given.config !== null) return exitCode[read.error];
   if (!read.ok)
@@ -132,7 +133,7 @@ export async function exec(
     return exitCode.notFound;
   }
   for (const text of unsetVariables(args.length > 0 ? '' : (ofEntry ?? program), templates, env))
-    complain(warning(run === null ? `${text} (nothing runs here)` : text));
+    warn(qualifier('unset-variable', run === null ? `${text} (nothing runs here)` : text));
   const [file, rest] = args.length > 0 ? [program, args] : ['/bin/sh', ['-c', ofEntry ?? program]];
   // An entry runs in its own folder. Any other command runs where the user is.
   const ownFolder = settings.cwd === null ? undefined : resolve(configFolder(wanted), settings.cwd);
@@ -152,6 +153,6 @@ function isUnknown(word: string, path: string): boolean {
 
 function entryCommand(name: string, file: string): string | null {
   if (!existsSync(file) && !isPiped(file)) return null;
-  const procfile = readProcfile(file, complain);
+  const procfile = readProcfile(file, warn);
   return procfile.ok ? (procfile.value.entries.find((entry) => entry.name === name)?.command ?? null) : null;
 }

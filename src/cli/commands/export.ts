@@ -3,7 +3,7 @@
 import { scryptSync } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { warning } from '../../base/notice.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { suggest } from '../../base/suggest.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -39,6 +39,7 @@ import { makeLogFolder } from '../log-folder.ts';
 import { printResult } from '../output.ts';
 import { runOptions } from '../run-options.ts';
 import { applicationFlags, outputFlags, processFlags } from '../shared-flags.ts';
+import { warn } from '../warn.ts';
 
 const details = `FORMAT is systemd, upstart, supervisord, launchd, compose or kubernetes. Names
 after DIR export only those entries. DIR is not relative to --basedir. Files of
@@ -83,10 +84,15 @@ interface Generated {
 
 /** Plans with fixed ports, because those that are free on this machine mean nothing on another. */
 async function planExport(options: RunOptions, variables: readonly Variable[]): ReturnType<typeof planWithConfig> {
-  const reader = { report: complain, checkKeys: keyProblems };
+  const reader = { report: warn, checkKeys: keyProblems };
   const plan = await planWithConfig(options, variables, reader);
   if (!plan.ok || plan.value.options.basePort !== 'auto') return plan;
-  complain(warning(`the base port is auto, so the export uses ${defaultBasePort}: choose another with --base-port N`));
+  warn(
+    qualifier(
+      'other-command',
+      `the base port is auto, so the export uses ${defaultBasePort}: choose another with --base-port N`,
+    ),
+  );
   return planWithConfig({ ...options, basePort: defaultBasePort }, variables, reader);
 }
 
@@ -107,7 +113,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
 
   const options = await withDeclaredFiles(runOptions(flags, names));
   // The init system has none of the variables of this shell, but a PATH.
-  const variables = readEnvFiles(options, complain, { PATH: systemPath });
+  const variables = readEnvFiles(options, warn, { PATH: systemPath });
   if (!variables.ok) return exitCode[variables.error];
   const release = releaseEnvOf(options);
   if (!release.ok) return misused(release.error);
@@ -123,7 +129,8 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
     ? forEngine(format, app, exported, invocation)
     : forInitSystem(format, app, folder, exported, invocation));
   if (!generated.ok) return failedAll(generated.error);
-  for (const message of [...generated.value.warnings, ...settingsLeftOut(format, exported)]) complain(warning(message));
+  for (const message of [...generated.value.warnings, ...settingsLeftOut(format, exported)])
+    warn(qualifier('other-command', message));
 
   const ofProcesses = specs.flatMap((spec) => ownEnvFiles(processSettings(spec, config, options).all, options));
   const mode = exportMode(
@@ -133,7 +140,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
     const changed = writeExport(folder, generated.value.files, { format, app, force: flags.force, mode });
     if (!changed.ok) return failedAll(changed.error);
     const { written, removed, warnings } = changed.value;
-    for (const message of warnings) complain(warning(message));
+    for (const message of warnings) warn(qualifier('other-command', message));
     printResult(flags, { version: 1, written, removed }, [
       ...written.map((file) => `writing ${file}`),
       ...removed.map((file) => `removing ${file}`),
@@ -177,7 +184,7 @@ async function forInitSystem(
     // Only with upstart, the shell of a job opens its log, as the user of the job.
     const made = logs === null ? null : makeLogFolder(logs, format === 'upstart' ? user : null);
     if (made?.ok === false)
-      complain(warning(`create the log folder before ${format} starts the processes: ${made.error}`));
+      warn(qualifier('other-command', `create the log folder before ${format} starts the processes: ${made.error}`));
   };
   return ok({ files: generated.value, warnings: leftOut(format, app), prepare });
 }

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
-import { warning } from '../../base/notice.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { bareShareWarning } from '../../faults/planning/bare-share.ts';
 import { flagsOf, parseFault } from '../../faults/planning/parse.ts';
@@ -21,6 +21,7 @@ import { printResult } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
 import { tableLines } from '../table.ts';
+import { warn } from '../warn.ts';
 
 const details = `NAME is a process, or leader, follower, random, all or used-by:PROCESS.
 clusterctl help fault VERB shows the flags of a fault.`;
@@ -53,7 +54,7 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   const parsed = parseFault(words);
   if (!parsed.ok) return misused(`${parsed.error}\nRun clusterctl help fault for examples.`);
   const bareShare = bareShareWarning(parsed.value, words);
-  if (bareShare !== null) complain(bareShare);
+  if (bareShare !== null) warn(bareShare);
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
   const asked = askTarget(target.value, { command: 'fault', fault: parsed.value, words });
@@ -64,7 +65,8 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   if (reply.fault === undefined) return failed(versionMismatch(target.value));
   const code = printResult(flags, reply.fault, linesOf(reply.fault, parsed.value.type === 'list'));
   if (reply.fault.note !== undefined && !flags.json) complain(reply.fault.note);
-  if (parsed.value.type === 'heal') for (const text of ineffectiveWarnings(reply.fault.faults)) complain(warning(text));
+  if (parsed.value.type === 'heal')
+    for (const text of ineffectiveWarnings(reply.fault.faults)) warn(qualifier('no-effect', text));
   return code;
 }
 

@@ -1,13 +1,15 @@
 /** `clusterctl init` writes a Procfile and `clusterctl.yaml` from what the folder has, and says what is left to do. */
+
 import { plainText } from '../../base/plain-text.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import { reportAll, reportProblems } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
-import { complain, failed, misused } from '../complain.ts';
+import { failed, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { SetUp } from '../init/set-up.ts';
 import { printResult } from '../output.ts';
 import { outputFlags, projectFlags } from '../shared-flags.ts';
+import { warn } from '../warn.ts';
 
 const nothingFound = `found nothing to run in a Procfile, Procfile.dev, process-compose.yaml, mprocs.yaml or package.json
 Write a Procfile with a line such as \`web: node server.js\`, and run clusterctl init again.
@@ -23,11 +25,11 @@ export const command = defineCommand({
     const { findStack, setUp } = await import('../init/set-up.ts');
     const stack = findStack();
     if (!stack.ok) {
-      reportProblems(stack.error, complain);
+      reportProblems(stack.error, warn);
       return exitCode.usage;
     }
     if (stack.value.processes.length === 0) {
-      reportAll(stack.value.notCarriedOver, complain);
+      reportAll(stack.value.notCarriedOver, warn);
       return failed(nothingFound);
     }
     const result = setUp(stack.value);

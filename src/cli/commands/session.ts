@@ -13,6 +13,7 @@ export const command = defineCommand({
   details,
   example: 'echo \'{"command":"start"}\' | clusterctl session',
   flags: {},
+  isTest: true,
   async run({ words: [word] }) {
     if (word !== undefined) return misused(`session reads its requests from standard input: leave out ${word}`);
     const { serveSession } = await import('../session/serve.ts');

@@ -1,11 +1,11 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
 
-import { warning } from '../../base/notice.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { sourceOf } from '../../run/options.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { defineCommand } from '../command.ts';
-import { complain, misused } from '../complain.ts';
+import { misused } from '../complain.ts';
 import type { ControlTarget } from '../control-target.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { detachedTask, startDetached } from '../detached-start.ts';
@@ -17,6 +17,7 @@ import { runOptions } from '../run-options.ts';
 import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../run-screen.ts';
 import { runFlags, screenFlags } from '../shared-flags.ts';
 import { wantsDashboard } from '../terminal-use.ts';
+import { warn } from '../warn.ts';
 
 const details = `On a terminal, it opens the dashboard. Ctrl-C stops all processes, and a second
 Ctrl-C kills them.`;
@@ -58,14 +59,20 @@ export const command = defineCommand({
       return misused('with --endpoints, no Procfile is read by default: add -f Procfile to start its entries');
     const task = detachedTask(flags.deadline);
     if (task === null && members === null && typed.has('etcd-flags'))
-      complain(
-        warning('--etcd-flags has no effect without --members: add the flags to the etcd commands in the Procfile'),
+      warn(
+        qualifier(
+          'ignored-flag',
+          '--etcd-flags has no effect without --members: add the flags to the etcd commands in the Procfile',
+        ),
       );
     if (flags.detach && task === null) {
       const spelling = typed.get('grace');
       if (spelling !== undefined && !spelling.endsWith('grace') && flags.deadline === null)
-        complain(
-          warning(`${spelling} sets the grace period for stopping: use --deadline to limit how long --detach waits`),
+        warn(
+          qualifier(
+            'ignored-flag',
+            `${spelling} sets the grace period for stopping: use --deadline to limit how long --detach waits`,
+          ),
         );
       return startDetached(flags, from);
     }
@@ -82,6 +89,7 @@ export const command = defineCommand({
       options: { ...options, control: { ...options.control, folders } },
       flags,
       task,
+      report: warn,
       screenFor: async (dashboard) => (task === null ? screenFor(flags, dashboard) : ok(noScreen())),
     });
   },

@@ -52,6 +52,7 @@ export const command = defineCommand({
   operands: [{ type: 'files' }],
   flags: ownFlags,
   supervises: true,
+  isTest: true,
   isVerbatim: () => true,
   run: ({ words, flags }) => test(words, flags),
 });
@@ -124,7 +125,7 @@ class CommandTask implements RunTask {
     this.#onBegun();
     if (!this.#flags.keep) run.supervisor.ownFolders(this.#run.folders);
     const judgeTest = this.warnings.watch(run);
-    const ready = await becomeReady(run, this.#flags.deadline ?? readyTimeoutMs);
+    const ready = await becomeReady(run, this.#flags.deadline ?? readyTimeoutMs, this.warnings.report);
     if (ready.ok) await run.watchDevelopment('warn', process.env).then(() => run.calls.look());
     const mayRun = ready.ok && !run.ending.aborted;
     const code = mayRun ? await this.#runCommand(run) : ready.ok ? exitCode.failed : ready.error;

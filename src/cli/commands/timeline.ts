@@ -15,6 +15,7 @@ import { printResult, wantsJson } from '../output.ts';
 import { reachFlags } from '../remote-flags.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
+import { warn } from '../warn.ts';
 
 /** The longest time that a timer can wait: 24 days. */
 const timerMaxMs = 2 ** 31 - 1;
@@ -38,7 +39,7 @@ export const command = defineCommand({
     const { version, pid, source } = run.value.status;
     const { startedMs, atMs, events } = run.value.observation;
     const [first] = events;
-    if (first !== undefined && events.length >= eventsMax) complain(eventsGone(first.atMs));
+    if (first !== undefined && events.length >= eventsMax) warn(eventsGone(first.atMs));
     const leaders = timelineOf(events).periods;
     const happened = isLive ? [] : events.map(lineOf);
     const lines = [...happened, ...leaderTable(leaders, Date.now())];

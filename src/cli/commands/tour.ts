@@ -1,4 +1,5 @@
 /** `clusterctl tour` teaches etcd in the dashboard, on a cluster of its own that is gone afterwards. */
+
 import { err, ok, type Result } from '../../base/result.ts';
 import { isolatedRun } from '../../run/isolated.ts';
 import { defaultOptions } from '../../run/options.ts';
@@ -12,6 +13,7 @@ import { dashboardScreen, type RunScreen } from '../run-screen.ts';
 import { screenFlags } from '../shared-flags.ts';
 import { removeOnSignal } from '../signals.ts';
 import { wantsDashboard } from '../terminal-use.ts';
+import { warn } from '../warn.ts';
 
 const memberCount = 3;
 
@@ -59,7 +61,7 @@ async function tour(words: readonly string[], flags: OwnValues): Promise<number>
         },
       });
     };
-    return await runHere({ options: run.options, flags: screen, task: null, screenFor });
+    return await runHere({ options: run.options, flags: screen, task: null, report: warn, screenFor });
   } finally {
     run.removeFolders();
   }

@@ -5,8 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unreachable } from '../../base/assert.ts';
-import { warning } from '../../base/notice.ts';
 import { pollUntil } from '../../base/poll-until.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import { err, ok } from '../../base/result.ts';
 import { timingOf, type WaitState } from '../../chaos/runner/faults/check-timing.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
@@ -38,6 +38,7 @@ import { choiceFlag, taking, type Values } from '../flags.ts';
 import { noCluster } from '../observed-run.ts';
 import { printResult } from '../output.ts';
 import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
+import { warn } from '../warn.ts';
 
 /** The delay between two polls. */
 const intervalMs = 50;
@@ -248,7 +249,9 @@ async function clustersMissing(
     goal.wasHealthy = true;
     return later('etcd has not reported its status');
   }
-  complain(warning(`etcd does not report its status, so --for ${milestone} has checked only its health`));
+  warn(
+    qualifier('other-command', `etcd does not report its status, so --for ${milestone} has checked only its health`),
+  );
   return null;
 }
 

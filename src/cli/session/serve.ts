@@ -1,6 +1,7 @@
 /** Connects a session to standard input and output. However this process ends, the library's host then ends the cluster. */
 
 import { createInterface } from 'node:readline';
+import { noticeText } from '../../base/notice.ts';
 import { atPlace, type Qualifier } from '../../base/qualifier.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
@@ -38,7 +39,7 @@ export async function serveSession(): Promise<number> {
     process.stdin.destroy();
     // Without the request `close`, no reply can have the last warnings.
     const closed = await session.answer('{"command":"close"}');
-    for (const item of qualifiers) complain(item);
+    for (const item of qualifiers) complain(noticeText(item));
     if (!closed.ok) complain(closed.error);
     hasFailed ||= !closed.ok;
   }

@@ -1,7 +1,9 @@
 /** The supervisor's handle on the proxy thread, which starts with the first command. */
+
 import type { Worker } from 'node:worker_threads';
-import { type Notice, warning } from '../../base/notice.ts';
+import type { Notice } from '../../base/notice.ts';
 import { startThread } from '../../base/own-files.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import { observedCaller } from '../../supervisor/participant.ts';
 import type { Trigger } from '../model/tools.ts';
@@ -61,7 +63,7 @@ export class ProxyThread {
   #start(): Started {
     const worker = startThread(this.#script, { name: 'link-proxy' });
     const channel = new Channel<SupervisorCommands, ProxyCommands>(worker, {
-      warn: (text) => this.#report(warning(text)),
+      warn: (text) => this.#report(qualifier('relay-error', text)),
       callHit: async (id, caller) => this.triggers.get(id)?.hit(caller),
       callRuleSpent: async (id) => this.triggers.get(id)?.spent(),
       updateCall: (call) => void this.#calls.set(`${call.caller}>${call.server}`, call),

@@ -128,7 +128,7 @@ if [ -n "$_clusterctl_test" ] && [ "\${ETCDCTL_ENDPOINTS:-$_clusterctl_test}" = 
   unset ETCDCTL_ENDPOINTS
   [ -n "$_clusterctl_named" ] || [ -z "$_clusterctl_default" ] || export ETCDCTL_ENDPOINTS="$_clusterctl_default"
 elif [ -z "\${${testEndpointsVariable}+set}\${ETCDCTL_ENDPOINTS-}$_clusterctl_named" ]; then
-  echo 'clusterctl: warning: this etcdctl uses its default address: pass ${testEndpointsVariable} on to it' >&2
+  echo 'clusterctl: hint: this etcdctl uses its default address: pass ${testEndpointsVariable} on to it' >&2
 fi
 exec "$_clusterctl_program" "$@"
 `;

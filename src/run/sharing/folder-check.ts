@@ -7,8 +7,10 @@
  * 2. In a test, when a script or a shell expression calls the `etcd` on its PATH (etcd-shim.ts).
  * 3. When any other member is ready, from its open files. etcd has then written to the folder, but no client has.
  */
+
 import { statSync } from 'node:fs';
-import { isWarning, type Notice } from '../../base/notice.ts';
+import { isQualifier, type Notice } from '../../base/notice.ts';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { tryOr } from '../../base/try-or.ts';
@@ -35,7 +37,7 @@ const helpFlag = /\s--?(?:version|h|help)(?:\s|$)/;
 export interface FolderEvents {
   /** Gets the reason if a process that has already started turns out to use what is not the test's. */
   onRefused(reason: string): void;
-  warnOnce(text: string): void;
+  reportOnce(item: Qualifier): void;
 }
 
 export class FolderCheck {
@@ -114,9 +116,12 @@ export class FolderCheck {
 
     if (spec.ready.type === 'etcd' || nowMs - firstMs > observationMs) this.#settled.add(spec.name);
     if (this.#options.isIsolated && spec.shareData !== true && spec.data?.isInStateDir !== true)
-      this.#events.warnOnce(
-        `${spec.entry}: cannot see where its etcd keeps its data, so the test may share it with clusterctl start: ` +
-          `if tests may change that data, ${consentAdvice(spec.entry)}`,
+      this.#events.reportOnce(
+        qualifier(
+          'unseen-data',
+          `${spec.entry}: cannot see where its etcd keeps its data, so the test may share it with clusterctl start: ` +
+            `if tests may change that data, ${consentAdvice(spec.entry)}`,
+        ),
       );
   }
 
@@ -142,9 +147,12 @@ export class FolderCheck {
     if (spec === undefined || !runsEtcdMember(call.command) || helpFlag.test(call.command)) return true;
 
     if ([...this.#specs.values()].every(({ endpoint }) => endpoint === null))
-      this.#events.warnOnce(
-        `${spec.entry} runs an etcd that the test does not know as a member, so etcdctl may reach your development etcd: ` +
-          `give its client URL as processes: { ${spec.entry}: { etcd: { endpoint: URL } } } in clusterctl.yaml`,
+      this.#events.reportOnce(
+        qualifier(
+          'stray-etcdctl',
+          `${spec.entry} runs an etcd that the test does not know as a member, so etcdctl may reach your development etcd: ` +
+            `give its client URL as processes: { ${spec.entry}: { etcd: { endpoint: URL } } } in clusterctl.yaml`,
+        ),
       );
 
     // At a restart, the previous instance may still hold the ports.
@@ -173,11 +181,11 @@ export class FolderCheck {
       }
 
       const notice = this.#judge(spec, cwd, folder, hadData(folder));
-      if (notice !== null && !isWarning(notice)) {
+      if (notice !== null && !isQualifier(notice)) {
         refusals.push(notice);
         continue;
       }
-      if (notice !== null) this.#events.warnOnce(notice.text);
+      if (notice !== null) this.#events.reportOnce(notice);
       this.#accepted.add(folder.path);
     }
     return refusals.length === 0 ? null : refusals.join('\n');
@@ -193,9 +201,12 @@ export class FolderCheck {
 
   #warnOfDeclaredData({ entry, data, shareData }: ProcessSpec): void {
     if (data === undefined || data.isInStateDir || shareData === true) return;
-    this.#events.warnOnce(
-      `${entry}: its data folder ${data.path} is outside the state folder, so the test changes it for good: ` +
-        `keep it below $CLUSTERCTL_STATE_DIR, or ${consentAdvice(entry)}`,
+    this.#events.reportOnce(
+      qualifier(
+        'changes-data',
+        `${entry}: its data folder ${data.path} is outside the state folder, so the test changes it for good: ` +
+          `keep it below $CLUSTERCTL_STATE_DIR, or ${consentAdvice(entry)}`,
+      ),
     );
   }
 
@@ -209,7 +220,9 @@ export class FolderCheck {
     try {
       write();
     } catch (error) {
-      this.#events.warnOnce(`cannot record the folders of etcd, so tests may not refuse them: ${messageOf(error)}`);
+      this.#events.reportOnce(
+        qualifier('not-saved', `cannot record the folders of etcd, so tests may not refuse them: ${messageOf(error)}`),
+      );
     }
   }
 }

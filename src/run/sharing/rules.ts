@@ -5,9 +5,11 @@
  * is refused, because its `etcdctl del` would delete them. If `data` is a fixture that `start` has never opened, the
  * test runs with a warning. If `data` is empty, the test runs, and later tests may use what it leaves there.
  */
+
 import { relative } from 'node:path';
-import { type Notice, warning } from '../../base/notice.ts';
+import type { Notice } from '../../base/notice.ts';
 import { isWithin } from '../../base/paths.ts';
+import { qualifier } from '../../base/qualifier.ts';
 
 export interface EtcdFolder {
   /** The flag of etcd that names the folder. */
@@ -43,7 +45,8 @@ export function folderNotice({ entry, flag, path, cwd, owner }: FolderUse): Noti
   if (owner === null) return null;
   const folder = `its ${flag === 'data-dir' ? 'data' : 'WAL'} folder ${path}`;
   if (owner === 'test' || owner === 'unknown')
-    return warning(
+    return qualifier(
+      'changes-data',
       `${entry}: ${folder} already has data, which the test uses and changes: ` +
         `keep it below $CLUSTERCTL_STATE_DIR, or ${consentAdvice(entry)}`,
     );

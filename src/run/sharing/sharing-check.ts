@@ -10,7 +10,6 @@
  * | addresses that the test reaches       | while it runs                      | call-watch.ts         |
  */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { warning } from '../../base/notice.ts';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { answers } from '../../base/system/bind.ts';
@@ -44,11 +43,13 @@ export class SharingCheck implements TestSurroundings {
   /** `requestFolder` is a private folder of the run. Without one, calls of etcd are not observed. */
   constructor(options: RunOptions, requestFolder: string | null, report: Report) {
     const procfile = options.members === null ? procfileLocation(options) : null;
-    const warnOnce = (text: string): void => this.reportOnce(warning(text));
     this.#isTest = options.isIsolated;
     this.#report = report;
     this.copies = new DevelopmentCopies(procfile);
-    this.#folders = new FolderCheck(options, requestFolder, { warnOnce, onRefused: (text) => this.onRefused(text) });
+    this.#folders = new FolderCheck(options, requestFolder, {
+      reportOnce: (item) => this.reportOnce(item),
+      onRefused: (text) => this.onRefused(text),
+    });
     this.#containers = new ContainerCheck({
       procfile,
       stateDir: stateDirOf(options),

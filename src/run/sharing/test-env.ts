@@ -1,7 +1,6 @@
 /** Gives the processes and commands of a test the variables that lead `etcdctl` and `clusterctl` to that test. */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { warning } from '../../base/notice.ts';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import { testEndpointsVariable } from '../../etcd/member-endpoint.ts';
@@ -80,7 +79,8 @@ export function withTestEnv(
     !areAllAmong(told, addressesOf(all, {}, around.etcdctl));
   if (isBypassed && process.endpoint === null)
     around.reportOnce(
-      warning(
+      qualifier(
+        'bypassed-cluster',
         `an env file sets ${endpointsVariable}, so processes that read it bypass the test's cluster: ` +
           'remove it there, or move it into the setting env of the entries that need it',
       ),
@@ -97,7 +97,10 @@ export function withTestEnv(
   );
   if (members !== '' && added['PATH'] === undefined)
     around.reportOnce(
-      warning("a plain etcdctl does not reach the test's cluster: set TMPDIR to a folder from which programs may run"),
+      qualifier(
+        'stray-etcdctl',
+        "a plain etcdctl does not reach the test's cluster: set TMPDIR to a folder from which programs may run",
+      ),
     );
 
   const env = { ...process.env, ...testFlagsEnv(options), ...added };

@@ -5,7 +5,7 @@
 import { unreachable } from '../../base/assert.ts';
 import { findUndecoded } from '../../base/decode-text.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import type { Problem } from '../../base/files/problem.ts';
+import { type Problem, severityOf } from '../../base/files/problem.ts';
 import { characters } from '../procfile/lex.ts';
 import { isOurs, mentionedIn, protect, templateOf, textOf } from './template.ts';
 
@@ -233,7 +233,15 @@ class GoremanParser {
   ): void {
     const { start, number: line } = this.#lineOf(position);
     const column = characters(this.#text.slice(start, position)) + 1;
-    this.#problems.push({ file: this.#file, line, column, severity, code, message, hint });
+    this.#problems.push({
+      file: this.#file,
+      line,
+      column,
+      ...severityOf(severity, 'unset-variable'),
+      code,
+      message,
+      hint,
+    });
   }
 }
 
@@ -293,7 +301,15 @@ function parseForeman(file: string, text: string, isDeferred: IsDeferred): EnvFi
       continue;
     }
     const message = 'line ignored: expected KEY=value at the start of the line';
-    problems.push({ file, line: index + 1, column: 1, severity: 'warning', code: 'not-an-assignment', message });
+    problems.push({
+      file,
+      line: index + 1,
+      column: 1,
+      severity: 'warning',
+      qualifierCode: 'env-line',
+      code: 'not-an-assignment',
+      message,
+    });
   }
   return { file, assignments, problems };
 }

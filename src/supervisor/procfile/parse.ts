@@ -1,6 +1,6 @@
 /** Turns the text of a Procfile into entries, collecting every problem instead of stopping at the first. */
 import { findUndecoded } from '../../base/decode-text.ts';
-import type { Problem } from '../../base/files/problem.ts';
+import { type Problem, severityOf } from '../../base/files/problem.ts';
 import { characters, type Line, lexProcfile, type Piece } from './lex.ts';
 
 const rewrite = 'write a line `name: command` for each process into a Procfile';
@@ -47,7 +47,15 @@ export function parseProcfile(file: string, text: string): Procfile {
   if (yaml !== null) return { file, entries, problems: [yaml] };
   for (const line of lines) {
     const report = (severity: Problem['severity'], column: number, code: string, message: string, hint?: string) =>
-      problems.push({ file, line: line.line, column, severity, code, message, ...(hint !== undefined && { hint }) });
+      problems.push({
+        file,
+        line: line.line,
+        column,
+        ...severityOf(severity, 'procfile-line'),
+        code,
+        message,
+        ...(hint !== undefined && { hint }),
+      });
     if (line.type === 'blank') before = null;
     if (line.type === 'blank' || line.type === 'comment') continue;
     const isRest = continues(line, before);

@@ -97,7 +97,9 @@ export async function errorsAndWarnings(
     ...requestVariableProblems(scenario, plan.value),
     ...[...referenceWarnings(scenario, scope), ...scriptWarnings(scenario), ...slashWarnings(scenario.probes)].flatMap(
       ({ code, ...complaint }) =>
-        scenario.problemsOf([complaint]).map((problem): Problem => ({ ...problem, severity: 'warning', code })),
+        scenario
+          .problemsOf([complaint])
+          .map((problem): Problem => ({ ...problem, severity: 'warning', qualifierCode: code })),
     ),
   ];
   if (remote === undefined) return withReferences([...flagComplaints(scenario, options)], contents);

@@ -1,6 +1,6 @@
 /** Finds the variables in the requests of a scenario that are not set. */
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import type { Problem } from '../../../base/files/problem.ts';
+import { type Problem, severityOf } from '../../../base/files/problem.ts';
 import type { RunPlan } from '../../../run/plan.ts';
 import { settingsEnv } from '../../../run/process-settings.ts';
 import { requestVariables } from '../../../supervisor/ready/request.ts';
@@ -22,7 +22,7 @@ export function* requestVariableProblems(scenario: Scenario, plan: RunPlan): Gen
       const isInHeader = requestVariables({ headers: check.headers ?? {} }).includes(name);
       const message = `$${name} is not set${isInHeader ? '' : ', so it is sent literally'}`;
       for (const problem of scenario.problemsOf([{ path, target: 'key', message, hint }]))
-        yield { ...problem, severity: isInHeader ? 'error' : 'warning' };
+        yield { ...problem, ...severityOf(isInHeader ? 'error' : 'warning', 'unset-variable') };
     }
   }
 }
