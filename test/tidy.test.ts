@@ -302,7 +302,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/launch',
     'src/chaos/history/time-axis.ts',
     ...expandBraces('src/faults/model/{kind,link-words,target-resolver,words}.ts'),
-    ...expandBraces('src/faults/{planning/bare-share,planning/parse,planning/recovery-note,table}.ts'),
+    ...expandBraces('src/faults/{planning/bare-share,planning/parse,table}.ts'),
     'src/chaos/load',
     'src/chaos/result/result.ts',
     'src/chaos/runner/judge.ts',
@@ -324,7 +324,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/files/piped-files.ts',
     'src/base',
   ],
-  // These two run in the host.
+  // These two run in the host, and in `clusterctl test`.
   'src/library/summary-recorder.ts': [
     'src/chaos/runner/logs',
     'src/library/summary.ts',
@@ -647,7 +647,6 @@ describe('the source tree', () => {
         [
           'src/base/{files/problem,notice,qualifier}.ts',
           'src/chaos/evidence/{junit,report}.ts',
-          'src/chaos/run-search.ts',
           'src/chaos/search/{process-lab,report,result}.ts',
           'src/cli/{chaos-screen,complain,read-scenarios,scenario-play,session/serve,test-warnings,warn}.ts',
           'src/library/{host-loop,warnings}.ts',

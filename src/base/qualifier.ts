@@ -15,7 +15,7 @@ interface Row {
   readonly isOfSteps?: true;
   /** The released field `warnings` of a result has this hint. */
   readonly isInWarnings?: true;
-  /** The warning says that the test reaches development, or changes data that is not the test's own. */
+  /** The warning says that the test reaches development, or changes data that is not the test's own: see `endsTest`. */
   readonly isHarmful?: true;
   /** `stack` in `acceptWarnings` accepts this warning. Its causes are fixed: a new cause needs a code without this flag. */
   readonly isOfStack?: true;
@@ -101,6 +101,18 @@ const table = {
     isHarmful: true,
     meaning: "another run has the same state folder, and gets the test's commands",
     remedy: 'stop that run, or drop `--state-dir`',
+  },
+  'other-host': {
+    level: 'warning',
+    isHarmful: true,
+    meaning: 'the actions of a search reach [another machine](explore.md#other-machines), and nobody could be asked',
+    remedy: 'list the host in `testHosts`',
+  },
+  'trials-change-data': {
+    level: 'warning',
+    isHarmful: true,
+    meaning: 'the trials of a search change [files or volumes](explore.md#your-data) outside the state folder',
+    remedy: 'keep data in `$CLUSTERCTL_STATE_DIR`, or list what is not data in `explore.notData`',
   },
   'ignored-file': {
     level: 'warning',
@@ -218,6 +230,11 @@ const table = {
     level: 'warning',
     meaning: 'a check, a log probe or a load can find nothing',
     remedy: 'give it a command, a URL, a pattern without slashes, or a rate above 0',
+  },
+  'health-only': {
+    level: 'warning',
+    meaning: 'etcd reports no status, so `clusterctl wait` could not see a new leader or a member catch up',
+    remedy: "let clusterctl reach the member's status, or check the state in your script",
   },
   'unmatched-pattern': {
     level: 'warning',
@@ -426,6 +443,11 @@ const table = {
     meaning: 'etcd has an alarm at the start, or a removed member is left out',
     remedy: 'follow the message',
   },
+  'unused-procfile': {
+    level: 'hint',
+    meaning: '`--members` without `-f` starts only a cluster, although the project has a Procfile',
+    remedy: 'add `-f Procfile` to run its entries too',
+  },
   'incomplete-scenario': {
     level: 'hint',
     meaning: 'a found scenario lacks a piped Procfile or a masked credential',
@@ -496,7 +518,7 @@ export function rowOf(code: QualifierCode): Row {
   return table[code];
 }
 
-function isQualifierCode(word: string): word is QualifierCode {
+export function isQualifierCode(word: string): word is QualifierCode {
   return Object.hasOwn(table, word);
 }
 
@@ -543,6 +565,17 @@ function accepts({ acceptWarnings }: WarningPolicy, code: QualifierCode): boolea
 export function preventsPass({ level, code }: Pick<Qualifier, 'level' | 'code'>, policy: WarningPolicy): boolean {
   if (level === 'warning') return policy.failOnWarnings && !accepts(policy, code);
   return level === 'blocker';
+}
+
+/** Whether `test` and `chaos` end at once. The test could not pass any more, and going on would only do harm. */
+export function endsTest(item: Qualifier, policy: WarningPolicy): boolean {
+  return rowOf(item.code).isHarmful === true && preventsPass(item, policy);
+}
+
+/** Says why a test has ended at these warnings. */
+export function endedText(items: readonly Qualifier[]): string {
+  const codes = [...new Set(items.map(({ code }) => code))].join(', ');
+  return `failOnWarnings ends the test early, to protect development and its data: remove the cause of ${codes}, or accept the code`;
 }
 
 /** Returns the line of a report, such as `warning: s.yaml:3: text [no-effect]`. */

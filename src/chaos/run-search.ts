@@ -1,7 +1,6 @@
 /** Runs `chaos explore` from its first run to the result: learns the application, chooses the phases, and starts the engine. */
 
 import type { Complaint } from '../base/files/checked-yaml.ts';
-import { noticeText } from '../base/notice.ts';
 import { qualifier, qualifiersOf, underPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -44,6 +43,9 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
   const deadline = new Deadline(historyClock, request.forMs, request.interrupted);
   try {
     const lab = new ProcessLab(request, deadline);
+    for (const item of request.ofConfiguredHosts) lab.qualify(item);
+    if (lab.endedByWarning !== null)
+      return ok(redactor.redact({ ...startOf(null, request, lab), summary: lab.endedByWarning }));
     if (scenario.actions.some(({ atomic }) => atomic !== null))
       note('each action runs many times, and will leave test rows in the database, some of them half done');
     listener.watch(() => 'a run without faults');
@@ -76,14 +78,16 @@ async function runEngine(search: Search): Promise<Exploration> {
     outcome: 'inconclusive',
     summary: [summary, ...search.lab.violations.unreported([])].join('; '),
   });
-  if (request.subject.scenario.actions.length > 0 && !(await request.mayCall(search.topology)))
-    return stopped('stopped, because the application calls another machine');
+  const ofHosts = request.subject.scenario.actions.length > 0 ? await request.mayCall(search.topology) : [];
+  if (ofHosts === 'declined') return stopped('stopped, because the application calls another machine');
+  for (const item of ofHosts) search.lab.qualify(item);
   for (const kind of kinds) {
     const obstacle = await kind.obstacle?.(search);
     if (obstacle) return stopped(obstacle);
   }
   const volatile = groupsOf(search.topology.participants.filter(isVolatile));
   const spared = [...protectData(baseline, search.topology, search.lab, search.note), ...volatile];
+  if (search.lab.endedByWarning !== null) return stopped(search.lab.endedByWarning);
   const phasesOf = async (some: readonly PhaseKind[]) => {
     const phases: Phase[] = [];
     for (const kind of some) phases.push(...(await kind.phasesOf(search, spared)));
@@ -119,6 +123,7 @@ async function runEngine(search: Search): Promise<Exploration> {
     [
       ...start.qualifiers,
       ...reachBlockers(topology, explore),
+      ...qualifiersOf('search-stopped', [search.lab.endedByWarning ?? []].flat()),
       ...qualifiersOf('out-of-reach', gapsOf(topology, explore)),
     ],
     request.policy,
@@ -154,12 +159,7 @@ function listenerOf(
         if (!kinds.some((kind) => kind.ownsPattern?.(pattern, scenario) && kind.mustMatch?.(pattern, key))) continue;
         const nearest = selection.nearest(pattern);
         const hint = nearest === null ? 'chaos explore --plan lists the trials' : `did you mean ${nearest}?`;
-        const unmatched = qualifier(
-          'unmatched-pattern',
-          `explore.${key}: no planned trial matches ${pattern}: ${hint}`,
-        );
-        lab.qualifiers.push(unmatched);
-        request.warn(noticeText(unmatched));
+        lab.qualify(qualifier('unmatched-pattern', `explore.${key}: no planned trial matches ${pattern}: ${hint}`));
       }
     },
     learned(topology) {
@@ -226,8 +226,8 @@ function startOf(first: Ran | null, { subject, seed, policy }: SearchRequest, la
     outcome: result.outcome,
     learned: result.topology === undefined ? '' : learnedText(result.topology),
     summary:
-      cause === undefined
-        ? ''
+      cause === undefined || lab.endedByWarning !== null
+        ? (lab.endedByWarning ?? '')
         : `the run without faults must pass first (${evidence}): ${subject.isFromFlags ? cause.name.replace(/^action (\w+) \(line \d+\)$/, '$1') : cause.name}: ${cause.detail}`,
     scenarios: [{ ...result, name }],
   };

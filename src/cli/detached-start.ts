@@ -20,7 +20,7 @@ import { procfileLocation, procfileOf, type RunOptions, sourceOf } from '../run/
 import { readPlan } from '../run/plan.ts';
 import { configFile } from '../run/read-config.ts';
 import { envFilesOf } from '../run/read-env.ts';
-import { blockedByUnset, describeWait, readyTimeoutMs } from '../run/ready.ts';
+import { blockedByUnset, describeWait, pendingWaits, readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { endpointsValue } from '../supervisor/etcd/endpoint.ts';
@@ -175,9 +175,7 @@ export function detachedTask(timeoutMs: number | null): RunTask | null {
 }
 
 function sendProgress({ supervisor }: Run): void {
-  const { processes } = supervisor;
-  const pending = processes.filter(({ ready, state }) => !ready && ['running', 'waiting'].includes(state.type));
-  const progress: Progress = { waits: pending.map((waiting) => describeWait(waiting, supervisor)) };
+  const progress: Progress = { waits: pendingWaits(supervisor) };
   // Without a callback, a closed channel would be an uncaught error.
   process.send?.(progress, undefined, undefined, () => {});
 }

@@ -14,7 +14,7 @@ import { type ControlTarget, findRunHere, severalRunsProblem } from './control-t
 import { exitCode } from './exit-codes.ts';
 import { valuesOf } from './flags.ts';
 import { targetFlags } from './shared-flags.ts';
-import { warn } from './warn.ts';
+import { warnTest } from './warn-test.ts';
 
 /** Resolves to null if there is none. Ends the process if it is not clear which one is meant. */
 export async function findFolderCluster(): Promise<FolderCluster | null> {
@@ -42,7 +42,8 @@ export async function findFolderCluster(): Promise<FolderCluster | null> {
     complain('several runs were started from this folder: give --endpoints, as clusterctl endpoints prints them');
     process.exit(exitCode.failed);
   }
-  if (process.env[runVariable]) warn(qualifier('default-endpoint', defaultAddressWarning));
+  if (process.env[runVariable] && (await warnTest(qualifier('default-endpoint', defaultAddressWarning))) === 'ended')
+    process.exit(exitCode.undecided);
   return null;
 }
 

@@ -12,6 +12,8 @@ import { complain, quoteOutput } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 
 export interface RunTask {
+  /** Called before any process starts. */
+  prepare?(run: Run): Promise<void>;
   /** Called when all processes have started. Resolves to the run's exit code, or to null if the run continues. */
   begin(run: Run): Promise<number | null>;
   /** Called at the first signal. Returns false if the run is to end at once. */

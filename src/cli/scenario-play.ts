@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errnoCode } from '../base/go/errno.ts';
 import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
-import { mergedPolicy, qualifier, type WarningPolicy } from '../base/qualifier.ts';
+import { lenientPolicy, mergedPolicy, qualifier, stackHints, type WarningPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
@@ -19,9 +19,9 @@ import { quietPlan, redactorOf } from '../chaos/runner/options/secrets.ts';
 import { flagWords, programOf, type Viewer } from '../chaos/runner/request.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
 import type { ScenarioFile } from '../chaos/scenario-file.ts';
+import { qualifierRecord } from '../chaos/search/trial-qualifiers.ts';
 import { isSlowToStop } from '../chaos/slow-stop.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
-import { complain } from './complain.ts';
 
 const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`;
 
@@ -30,6 +30,8 @@ export interface PlayOptions {
   readonly flags: ClusterFlags;
   /** What the flags change in the policy of the scenario. */
   readonly policy: Partial<WarningPolicy>;
+  /** A search has started this process. The search judges the qualifiers, so the policy only prevents harm. */
+  readonly isTrial?: boolean;
   readonly failsFast: boolean;
   readonly lingerMs: number;
   readonly discardsData: boolean;
@@ -60,13 +62,24 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   const qualifiers = [...(file.qualifiers ?? [])];
   let hasWarnedOfEnd = false;
   const redactor = redactorOf(file, await quietPlan(file, options.flags));
+  const policy = mergedPolicy(file.scenario.policy, options.policy);
+  const withQualifiers = (result: Redacted<ScenarioResult>) =>
+    qualified(result, redactor.redact(qualifiers), options.isTrial ? lenientPolicy : policy);
   const noVerdict = (...more: string[]) =>
     redactor.redact(withoutVerdict(file, options, startMs, [...reasons, ...more]));
+  const show = (notice: Notice) => {
+    if (options.isTrial && isQualifier(notice)) process.stderr.write(qualifierRecord(redactor.redact(notice)));
+    else screen.report(redactor.redact(notice));
+  };
+  /** The verdict is worth more than its evidence, so it is only a hint if the evidence cannot be written. */
+  const evidenceIsMissing = (error: unknown) =>
+    show(qualifier('incomplete-evidence', `cannot write all of the evidence: ${messageOf(error)}`));
   const report = (notice: Notice) => {
     if (isQualifier(notice)) qualifiers.push(notice);
     hasWarnedOfEnd ||= isQualifier(notice) && interrupted.aborted;
     reasons.push(noticeText(notice));
-    screen.report(redactor.redact(notice));
+    show(notice);
+    if (isQualifier(notice)) stackHints(notice, policy).forEach(show);
   };
   try {
     folder = keptIn ?? mkdtempSync(join(tmpdir(), 'clusterctl-chaos-'));
@@ -86,6 +99,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       failsFast,
       lingerMs,
       discardsData,
+      policy,
       program,
       interrupted,
       redactor,
@@ -108,11 +122,8 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     }
     const run = await running;
     if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
-    const policy = mergedPolicy(file.scenario.policy, options.policy);
     const seen = interrupted.aborted ? known : undefined;
-    const result = run.ok
-      ? qualified(run.value, redactor.redact(qualifiers), policy)
-      : redactor.redact(withSeen(noVerdict(), seen));
+    const result = withQualifiers(run.ok ? run.value : redactor.redact(withSeen(noVerdict(), seen)));
     isKept ||= result.outcome === 'failed';
     if (run.ok || isKept) await writeEvidence(result, folder).catch(evidenceIsMissing);
     if (!run.ok && result.outcome === 'failed') screen.close(result, folder);
@@ -134,11 +145,6 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
 /** Whether the system has refused something, such as to write on a full disk. Anything else is a bug. */
 function isSystemError(error: unknown): boolean {
   return /^E[A-Z0-9]+$/.test(errnoCode(error) ?? '');
-}
-
-/** The verdict is worth more than its evidence, so it is only a hint if the evidence cannot be written. */
-function evidenceIsMissing(error: unknown): void {
-  complain(qualifier('incomplete-evidence', `cannot write all of the evidence: ${messageOf(error)}`));
 }
 
 /** Adds what an interrupted run has seen to the result that says why it has no verdict. */

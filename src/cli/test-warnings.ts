@@ -21,7 +21,7 @@ export class TestWarnings {
   readonly report: Report = (notice) => {
     complain(noticeText(notice));
     if (!isQualifier(notice)) return;
-    for (const hint of stackHints(notice, this.#policy)) complain(hint);
+    if (!this.#qualifiers.some(({ code }) => code === notice.code)) stackHints(notice, this.#policy).forEach(complain);
     this.#qualifiers.push(notice);
   };
 
@@ -46,15 +46,25 @@ export class TestWarnings {
     };
   }
 
-  /** Returns the exit code of a test that has ended with `code`. A failure keeps its own. */
-  exitCodeOf(code: number): number {
-    const preventing = this.#qualifiers.filter((item) => preventsPass(item, this.#policy));
-    if (code !== exitCode.ok || preventing.length === 0) return code;
+  get preventPass(): boolean {
+    return this.#preventing.length > 0;
+  }
 
-    const codes = [...new Set(preventing.map((item) => item.code))].join(',');
-    const isBlocked = preventing.some(({ level }) => level === 'blocker');
+  /** Returns the exit code of a run that has ended with `code`. A failure keeps its own, which may be 3 as well. */
+  exitCodeOf(code: number, hasCommandFailed = false): number {
+    const isEndedEarly = code === exitCode.undecided && !hasCommandFailed;
+    if ((code !== exitCode.ok && !isEndedEarly) || !this.preventPass) return code;
+
+    const codes = [...new Set(this.#preventing.map((item) => item.code))].join(',');
+    const isBlocked = this.#preventing.some(({ level }) => level === 'blocker');
     const advice = isBlocked ? 'remove the cause' : `remove the cause, or pass --accept-warnings ${codes}`;
-    complain(`the command has passed, but the test is inconclusive because of ${codes}: ${advice}`);
+    complain(
+      `${isEndedEarly ? '' : 'the command has passed, but '}the test is inconclusive because of ${codes}: ${advice}`,
+    );
     return exitCode.undecided;
+  }
+
+  get #preventing(): readonly Qualifier[] {
+    return this.#qualifiers.filter((item) => preventsPass(item, this.#policy));
   }
 }

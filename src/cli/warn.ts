@@ -7,7 +7,7 @@ import { rowOf } from '../base/qualifier.ts';
 import { runVariable } from '../run/variables.ts';
 import { complain } from './complain.ts';
 
-/** If a test has started this command, a warning is printed as a hint, because the test's list does not have it. */
+/** If a test has started this command, a warning is printed as a hint, because the test's list lacks the warning. See `warnTest`. */
 export function warn(notice: Notice): void {
   if (!isQualifier(notice)) complain(notice);
   else if (process.env[runVariable]) complain({ ...notice, level: 'hint' });

@@ -1,4 +1,4 @@
-/** Collects the events and the output for `summary()` in the host, which sees them before the log history does. */
+/** Collects the events and the output for a summary in the process of the run, which sees them before the log history. */
 
 import { lastChars } from '../base/shortened.ts';
 import { textLines } from '../chaos/runner/logs/log-tail.ts';
@@ -7,7 +7,7 @@ import { eventText } from '../supervisor/observe/event-text.ts';
 import type { RunEvent } from '../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
-import { type SummaryEvent, type SummaryOutput, summaryText } from './summary.ts';
+import { type SummaryEvent, type SummaryForm, type SummaryOutput, summaryText } from './summary.ts';
 
 /** At least this many characters from the end of each output are kept. */
 const tailLength = 32 * 1024;
@@ -51,7 +51,7 @@ export class SummaryRecorder {
     this.#events.push({ atMs: this.#lastResetMs, text: 'the cluster is reset' });
   }
 
-  text(): string {
+  text(form?: SummaryForm): string {
     const { observer, supervisor } = this.#run;
     const timeline = observer
       .observation()
@@ -60,6 +60,7 @@ export class SummaryRecorder {
     return summaryText(
       [...timeline, ...this.#events].filter(({ atMs }) => atMs >= this.#sinceMs),
       supervisor.processes.map((process) => this.#outputOf(process)),
+      form,
     );
   }
 

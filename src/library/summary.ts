@@ -1,4 +1,4 @@
-/** The text of `summary()`: what a failed test prints about its cluster. Pure. */
+/** What a failed test prints about its cluster, in `summary()` and in `clusterctl test`. Pure. */
 
 import { counted } from '../base/english.ts';
 import { plainText } from '../base/plain-text.ts';
@@ -20,13 +20,23 @@ export interface SummaryOutput extends ProcessOutput {
   readonly hasCrashed: boolean;
 }
 
-const linesMax = 30;
+export interface SummaryForm {
+  readonly linesMax: number;
+  /** What has the output that the summary leaves out. */
+  readonly logs: string;
+}
+
+const ofLibrary: SummaryForm = { linesMax: 30, logs: 'log()' };
 /** The events leave this many lines to the output, if there is any. */
 const outputLinesMin = 15;
 const outputsMax = 7;
 
-/** Returns the latest events and then the last lines of each output, crashes first, in about 30 lines. */
-export function summaryText(events: readonly SummaryEvent[], outputs: readonly SummaryOutput[]): string {
+/** Returns the latest events and then the last lines of each output, crashes first, in about `linesMax` lines. */
+export function summaryText(
+  events: readonly SummaryEvent[],
+  outputs: readonly SummaryOutput[],
+  { linesMax, logs } = ofLibrary,
+): string {
   const written = outputs
     .filter(({ lines }) => lines.length > 0)
     .toSorted((a, b) => Number(b.hasCrashed) - Number(a.hasCrashed));
@@ -38,7 +48,7 @@ export function summaryText(events: readonly SummaryEvent[], outputs: readonly S
   const lines = [
     ...timeline,
     ...shown.flatMap((output) => outputLines(output, linesEach)),
-    ...(omitted.length === 0 ? [] : [`… log() has the output of ${omitted.join(', ')}`]),
+    ...(omitted.length === 0 ? [] : [`… ${logs} has the output of ${omitted.join(', ')}`]),
   ];
   return plainText(lines.join('\n'));
 }

@@ -8,11 +8,11 @@ import {
   qualifier,
   qualifierLine,
   qualifiersOf,
+  stackHints,
   underPolicy,
   type WarningPolicy,
 } from '../base/qualifier.ts';
 import { suggest } from '../base/suggest.ts';
-import { recoveryNote } from '../faults/planning/recovery-note.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import { ClusterError } from './api.ts';
 
@@ -77,7 +77,10 @@ export class Warnings {
   }
 
   /** Warns if a fault may test less than the program assumes, because a program does not see the text of a fault. */
-  ofReply({ faults, doubt, hint, gaps = [], note }: FaultReply, services: readonly { readonly name: string }[]): void {
+  ofReply(
+    { faults, doubt, hint, gaps = [], qualifiers = [] }: FaultReply,
+    services: readonly { readonly name: string }[],
+  ): void {
     const hitsService = services.some(({ name }) => faults.some(({ targets }) => targets.includes(name)));
     const misses = [
       ...(doubt === undefined ? [] : [qualifier('no-effect', doubt)]),
@@ -85,14 +88,13 @@ export class Warnings {
       ...(hitsService && hint !== undefined ? [qualifier('no-effect-yet', hint)] : []),
     ];
     this.add(misses, { isReleased: true });
-    this.add(
-      (note?.split('\n') ?? []).map((line) => qualifier(line === recoveryNote ? 'recovery' : 'partial-fault', line)),
-    );
+    this.add(qualifiers);
   }
 
   /** Accepts these codes for all of the current test, also for its earlier warnings. */
   accept(codes: readonly AcceptedCode[]): void {
     this.#accepted = [...this.#accepted, ...codes];
+    this.add(this.#pending.flatMap((item) => stackHints(item, this.#currentPolicy)));
   }
 
   /** Whether a warning with this code would fail the current test. */
@@ -122,7 +124,7 @@ export class Warnings {
     return { ...this.#policy, acceptWarnings: [...this.#policy.acceptWarnings, ...this.#accepted] };
   }
 
-  /** A program need not close its cluster, but must not pass for that reason. */
+  /** Fails a program that exits without `close()`, which would have rejected with the pending warnings. */
   readonly #onExit = (code: number): void => {
     const error = this.takeError();
     if (error === null) return;

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import type { Activity } from '../base/activity.ts';
-import { qualifier } from '../base/qualifier.ts';
+import { isQualifierCode, type Qualifier, qualifier, qualifiersOf, rowOf } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -63,6 +63,7 @@ export interface ControlledRun extends WatchedRun {
   unreachedVariables(names: readonly string[]): Promise<readonly string[]>;
   execute(request: ControlRequest, warn: Warn): Promise<Result<null, string>>;
   onWaited(request: WaitedRequest): void;
+  reportOnce(item: Qualifier): void;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
   scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
   endpointsOf(name: string): Promise<Result<readonly string[], string>>;
@@ -127,9 +128,18 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     const done = await (command.value.type === 'list' ? execute() : requests.track(execute));
     if (!done.ok) return { ok: false, error: done.error };
     const restarted = 'env' in command.value ? done.value.faults.flatMap(({ targets }) => targets) : [];
-    const notes = new Set([done.value.note ?? [], await run.unreachedVariables(restarted)].flat());
-    const fault = { ...done.value, ...(notes.size > 0 && { note: [...notes].join('\n') }) };
-    return { ok: true, status: status(), fault };
+    const qualifiers = [
+      ...qualifiersOf('recovery', [done.value.note ?? []].flat()),
+      ...qualifiersOf('partial-fault', new Set(await run.unreachedVariables(restarted))),
+    ];
+    const note = qualifiers.map(({ text }) => text).join('\n');
+    return { ok: true, status: status(), fault: { ...done.value, ...(note !== '' && { note, qualifiers }) } };
+  };
+  const addWarning = (code: string, text: string): ControlReply => {
+    if (!run.options.isIsolated) return err('only a test has a list of warnings');
+    if (!isQualifierCode(code) || rowOf(code).level !== 'warning') return err(`${code} is not the code of a warning`);
+    run.reportOnce(qualifier(code, text));
+    return run.refusal == null ? { ok: true, status: status() } : { ok: false, error: run.refusal, code: 'test-ended' };
   };
   const called = (name: string) => supervisor.processes.filter(({ spec }) => spec.name === name || spec.entry === name);
   /** Fails with the reason if the process cannot receive input. */
@@ -191,6 +201,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         run.onWaited(request);
         return { ok: true, status: status() };
       }
+      if (request.command === 'warn') return addWarning(request.code, request.text);
       if (request.command === 'holdings')
         return { ok: true, status: status(), holdings: await holdingsOf(supervisor.processes) };
       if (request.command === 'ports') {

@@ -30,7 +30,7 @@ export async function withHeadlessRun<T>(
     if (!plan.ok) return plan;
     const style = { colour: false, contained: false, timestamps: true };
     const opened = await openRun(plan.value, { ...reader, output: noOutput(), style });
-    if (!opened.ok) return opened;
+    if (!opened.ok) return err(opened.error === 'usage' ? 'usage' : 'failed');
     run = opened.value;
     const result = await use(run, isolated);
     return run.refusal === null ? ok(result) : err('failed');
@@ -39,7 +39,7 @@ export async function withHeadlessRun<T>(
   }
 }
 
-/** The result of the run is worth more than its folders, so a failure is only a warning. */
+/** The result of the run is worth more than its folders, so a failure is only a hint. */
 async function removeFolders(isolated: IsolatedRun, run: Run | null, report: Report): Promise<void> {
   const { folders, stateDir } = isolated;
   if (folders.includes(stateDir)) await removeContainerFiles(run?.supervisor.processes ?? [], stateDir);

@@ -1,6 +1,7 @@
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
+import { HarmGuard } from './harm-guard.ts';
 import { takenFixedPorts } from './isolated.ts';
 import { stateDirOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
@@ -13,9 +14,10 @@ import { type Refusal, type Report, reportAll } from './report.ts';
 import { openResources } from './resources.ts';
 import { Run, type RunHost } from './run.ts';
 
-/** Gets everything ready for the processes of the plan, and starts none. */
-export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run, Refusal>> {
-  const { report } = host;
+/** Gets everything ready for the processes of the plan, and starts none. `undecided`: a harmful warning has ended the test. */
+export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run, Refusal | 'undecided'>> {
+  const guard = new HarmGuard(plan.options, host.report);
+  const { report } = guard;
   const failed = (message: string): Result<never, Refusal> => {
     report(message);
     return err('failed');
@@ -46,7 +48,11 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
     );
     reportAll([...unusedPathWarnings(plan.fileVariables, ownFiles), ...warningsOf(prepared.value), ...taken], report);
     if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
-    run = new Run(plan, prepared.value, resources.value, host);
+    if (guard.reason !== null) {
+      report(guard.reason);
+      return err('undecided');
+    }
+    run = new Run(plan, prepared.value, resources.value, host, guard);
     return ok(run);
   } finally {
     if (run === null) await resources.value.close();

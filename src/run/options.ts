@@ -3,6 +3,7 @@
 import { dirname, resolve } from 'node:path';
 import { descriptorOf } from '../base/files/piped-files.ts';
 import type { StartInProcess } from '../base/in-process.ts';
+import type { WarningPolicy } from '../base/qualifier.ts';
 import type { Recovery } from '../etcd/recovery.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { FabricChoice } from '../faults/links/cluster-fabric.ts';
@@ -100,6 +101,8 @@ export interface RunOptions {
   readonly isIsolated: boolean;
   /** Nobody uses its clusters after the run, as in a trial of a search. */
   readonly discardsData?: boolean;
+  /** Decides which harmful warnings end the run at once. The libraries set none: their next call fails instead. */
+  readonly warningPolicy?: WarningPolicy;
 }
 
 /** How to reach a remote cluster, and what may be done to it. Credentials default to etcdctl's variables. */

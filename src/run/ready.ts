@@ -143,6 +143,13 @@ export function readinessNow(processes: readonly SupervisedProcess[]): RunReadin
   );
 }
 
+/** Describes what each process that may still become ready waits for. */
+export function pendingWaits(supervisor: Supervisor): readonly string[] {
+  return supervisor.processes
+    .filter(({ ready, state }) => !ready && ['running', 'waiting'].includes(state.type))
+    .map((process) => describeWait(process, supervisor));
+}
+
 /** Describes what a process that is not ready waits for: its dependencies, its restart delay, or its ready check. */
 export function describeWait(process: SupervisedProcess, { processes, downServices }: Supervisor): string {
   const { spec, state, exit, portConflict } = process;

@@ -7,7 +7,7 @@ import { displayWidth } from '../base/display-width.ts';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { launch } from '../base/launch/handover.ts';
 import { plainText } from '../base/plain-text.ts';
-import { qualifier } from '../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Platform } from '../base/system/platform.ts';
 import type { FaultController } from '../faults/control/controller.ts';
@@ -40,6 +40,7 @@ import { openControl, type RunControl } from './control.ts';
 import { DataFolders } from './data-folders.ts';
 import { platformWith, terminals } from './features.ts';
 import { SourceFiles } from './files.ts';
+import type { HarmGuard } from './harm-guard.ts';
 import { openHistory } from './history.ts';
 import { giveNewAddress } from './move-member.ts';
 import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
@@ -87,10 +88,13 @@ export class Run {
   refusal: string | null = null;
   /** Gets each timed `clusterctl wait` that has just succeeded. */
   onWaited: (request: WaitedRequest) => void = () => {};
+  /** True if the cause of `refusal` is a harmful warning under `failOnWarnings`. */
+  isEndedByWarning = false;
   /** Notices calls to the development copies of a test's entries, once `watchDevelopment` has been called. */
   readonly calls: CallWatch;
+  /** Tells the user. Unlike the host's own `report`, it ends a test at a harmful warning. */
+  readonly report: Report;
   readonly #plan: RunPlan;
-  readonly #report: Report;
   readonly #resources: OpenResources;
   readonly #files: SourceFiles;
   readonly #logs: RunLogs;
@@ -113,12 +117,14 @@ export class Run {
     plan: RunPlan,
     prepared: readonly Prepared[],
     resources: OpenResources,
-    { output, style, report, checkKeys }: RunHost,
+    { output, style, checkKeys }: RunHost,
+    guard: HarmGuard,
   ) {
+    const { report } = guard;
     const { options } = plan;
     const specs = prepared.map(({ spec }) => spec);
     this.#plan = plan;
-    this.#report = report;
+    this.report = report;
     this.#resources = resources;
     this.source = sourceOf(options);
     this.#files = new SourceFiles(plan, specs, resources, { report, checkKeys });
@@ -167,6 +173,10 @@ export class Run {
       },
     );
     resources.sharing.onRefused = (reason) => this.#refuse(reason);
+    guard.onHarm = (reason) => {
+      this.isEndedByWarning ||= this.refusal === null;
+      this.#refuse(reason);
+    };
     this.calls = new CallWatch(resources.sharing.copies, {
       processes: () => this.supervisor.processes,
       services: () => resources.services.declared,
@@ -273,6 +283,11 @@ export class Run {
     );
   }
 
+  /** Reports a warning or a hint, unless the run has reported the same text. */
+  reportOnce(item: Qualifier): void {
+    this.#resources.sharing.reportOnce(item);
+  }
+
   get groups(): Groups {
     return this.#files.groups;
   }
@@ -310,7 +325,7 @@ export class Run {
   /** Opens the remote control, and starts these processes and their dependencies. Does nothing while closing. */
   async start(processes = this.supervisor.processes): Promise<void> {
     if (this.#closing !== null) return;
-    this.#opening = openControl(this, this.#logs.mux, this.#plan.options.control, this.#report);
+    this.#opening = openControl(this, this.#logs.mux, this.#plan.options.control, this.report);
     this.#control = await this.#opening;
     this.#reconciling = setInterval(() => this.#reconcile(), pollMs).unref();
     await this.faults.prepare();
@@ -365,7 +380,7 @@ export class Run {
       ending,
       files: this.#files,
       options: this.#plan.options,
-      report: this.#report,
+      report: this.report,
     });
   }
 
@@ -454,7 +469,7 @@ export class Run {
       await this.ended;
     }
     if (this.remote !== null) await this.faults.close();
-    for (const fault of this.remote?.faults.unhealed ?? []) this.#report(fault);
+    for (const fault of this.remote?.faults.unhealed ?? []) this.report(fault);
     if (this.faults.absentMembers.length > 0) this.#warnOfMissingMembers();
     clearInterval(this.#reconciling);
     await this.calls.close();
@@ -479,7 +494,7 @@ export class Run {
     );
     const names = members.map(({ name }) => name);
     for (const text of removalWarnings(stateDirOf(this.options), names, this.options.isIsolated))
-      this.#report(qualifier('missing-member', text));
+      this.report(qualifier('missing-member', text));
   }
 
   /** Watches the members all the time. They have no output, so their logs show what is observed of them. */
@@ -530,7 +545,7 @@ export class Run {
   #refuse(reason: string): void {
     if (this.refusal !== null) return;
     this.refusal = reason;
-    this.#report(reason);
+    this.report(reason);
     // The supervisor may be in the middle of a change.
     queueMicrotask(() => this.stop());
   }

@@ -12,8 +12,8 @@ import {
 } from '../../src/base/qualifier.ts';
 import { junitXml } from '../../src/chaos/evidence/junit.ts';
 import { qualified } from '../../src/chaos/runner/judge.ts';
-import { trialQualifier } from '../../src/chaos/search/process-lab.ts';
 import { explorationMarkdown } from '../../src/chaos/search/report.ts';
+import { trialQualifier } from '../../src/chaos/search/trial-qualifiers.ts';
 import { TestWarnings } from '../../src/cli/test-warnings.ts';
 import { Warnings } from '../../src/library/warnings.ts';
 import { plainDraw, simulateRun, simulateSearch } from './verdict/simulated-search.ts';
@@ -30,6 +30,9 @@ const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
   'stray-etcdctl': everywhere,
   'port-in-use': everywhere,
   'other-run': everywhere,
+  'other-host': ['search'],
+  'trials-change-data': ['search'],
+  'health-only': everywhere,
   'ignored-file': everywhere,
   'procfile-line': everywhere,
   'env-line': everywhere,

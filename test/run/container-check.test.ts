@@ -1,8 +1,11 @@
 /** Which requests about containers a test may send. test/engines/sharing.test.ts has a real engine. */
+
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { Notice } from '../../src/base/notice.ts';
+import { lenientPolicy } from '../../src/base/qualifier.ts';
 import { err, ok } from '../../src/base/result.ts';
 import { ContainerCheck } from '../../src/run/sharing/container-check.ts';
 import type { DevelopmentRun } from '../../src/run/sharing/development.ts';
@@ -56,7 +59,12 @@ const holding = (id: string): DevelopmentRun =>
     { name: 'db', entry: 'db', cwd: root, commandDigest: '', stopDigest: null, containers: [id], published: [] },
   ]);
 
-function testBeside(all: readonly Described[], development: readonly DevelopmentRun[] = [], isEngineUp = true) {
+function testBeside(
+  all: readonly Described[],
+  development: readonly DevelopmentRun[] = [],
+  isEngineUp = true,
+  policy = lenientPolicy,
+) {
   class Engine extends DockerEngine {
     override list = async () => (isEngineUp ? ok(parseListing(all.map((one) => engineJson(one).listed))) : err('down'));
   }
@@ -65,9 +73,10 @@ function testBeside(all: readonly Described[], development: readonly Development
     procfile: join(root, 'Procfile'),
     stateDir,
     development: async () => development,
+    policy,
     report: ({ text }) => warnings.push(text),
   });
-  const request = (verb: string, described: Described, shareData = false): Promise<string | null> => {
+  const request = (verb: string, described: Described, shareData = false): Promise<Notice | null> => {
     const container = parseContainer(engineJson(described).inspected);
     if (container === null) throw new Error(`${described.id} is not an id`);
     return check.refusalOf({ entry: 'db', shareData } as ProcessSpec, { verb, container, engine: new Engine('') });

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import sys
 import warnings
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from datetime import timedelta
@@ -184,12 +184,19 @@ class Cluster:
                 raise
 
 
+# Each gets the line of every warning and hint that is printed. The plugin for pytest adds itself.
+qualifier_listeners: list[Callable[[str], None]] = []
+
+
 def _print_qualifiers(reply: Any) -> None:
     """Prints what the field `warnings` lacks. As Python warnings, these would fail suites that run with -W error."""
     for item in reply.get("qualifiers", []):
         text = f"{item['place']}: {item['text']}" if item["place"] else item["text"]
         if text not in reply["warnings"]:
-            print(f"clusterctl: {item['level']}: {text} [{item['code']}]", file=sys.stderr)
+            line = f"clusterctl: {item['level']}: {text} [{item['code']}]"
+            print(line, file=sys.stderr)
+            for listener in qualifier_listeners:
+                listener(line)
 
 
 def _field(name: str, value: object) -> tuple[str, object]:

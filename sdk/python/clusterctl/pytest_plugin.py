@@ -1,5 +1,8 @@
 """The fixture `etcd_cluster`. pytest finds this module through the wheel's entry point."""
 
+# pytest loads this module in every run, also in versions that lack the types of the annotations.
+from __future__ import annotations
+
 from collections.abc import Generator, Iterator, Mapping
 from typing import Any
 from weakref import WeakKeyDictionary
@@ -7,9 +10,10 @@ from weakref import WeakKeyDictionary
 import pytest
 
 from . import Cluster, ClusterError
+from ._cluster import qualifier_listeners
 
 # A test's `funcargs` lack the cluster if a fixture that needs it has failed, and after `getfixturevalue`.
-_own_clusters: "WeakKeyDictionary[pytest.Item, Cluster]" = WeakKeyDictionary()
+_own_clusters: WeakKeyDictionary[pytest.Item, Cluster] = WeakKeyDictionary()
 
 
 @pytest.fixture
@@ -52,24 +56,43 @@ def _dropped_options(item: pytest.Item) -> set[str]:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "etcd_cluster(**options): the options of the fixture etcd_cluster")
+    config.pluginmanager.register(_QualifierSummary())
 
 
-def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Repeats the warnings and hints of the tests, because pytest hides the output of a test that passes."""
-    # The report of a teardown has the output of all phases, also under pytest-xdist.
-    reports = [
-        one for group in terminalreporter.stats.values() for one in group if getattr(one, "when", "") == "teardown"
-    ]
-    tests_by_line: dict[str, list[str]] = {}
-    for report in reports:
-        for line in report.capstderr.splitlines():
-            if line.startswith(("clusterctl: warning: ", "clusterctl: hint: ")):
-                tests_by_line.setdefault(line, []).append(report.nodeid)
-    if tests_by_line:
-        terminalreporter.section("clusterctl")
-    for line, (first, *others) in tests_by_line.items():
-        terminalreporter.line(f"{first} and {len(others)} more" if others else first)
-        terminalreporter.line(f"  {line}")
+class _QualifierSummary:
+    """Repeats the warnings and hints of the tests at the end, because pytest hides the output of a test that passes.
+
+    The lines travel on the report of a teardown, also under pytest-xdist. Captured output would lack those that `capsys`
+    or a subtest has taken.
+    """
+
+    def __init__(self) -> None:
+        self._unreported: list[str] = []
+        self._tests_by_line: dict[str, list[str]] = {}
+        qualifier_listeners.append(self._note)
+
+    def _note(self, line: str) -> None:
+        self._unreported.append(line)
+
+    def pytest_unconfigure(self) -> None:
+        qualifier_listeners.remove(self._note)
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_makereport(self) -> Generator[None, Any, None]:
+        report = (yield).get_result()
+        if report.when == "teardown" and self._unreported:
+            report.clusterctl_qualifiers, self._unreported = list(dict.fromkeys(self._unreported)), []
+
+    def pytest_runtest_logreport(self, report: Any) -> None:
+        for line in getattr(report, "clusterctl_qualifiers", []):
+            self._tests_by_line.setdefault(line, []).append(report.nodeid)
+
+    def pytest_terminal_summary(self, terminalreporter: Any) -> None:
+        if self._tests_by_line:
+            terminalreporter.section("clusterctl")
+        for line, (first, *others) in self._tests_by_line.items():
+            terminalreporter.line(f"{first} and {len(others)} more" if others else first)
+            terminalreporter.line(f"  {line}")
 
 
 # The newer `wrapper=True` would break every test run in an environment with an older pytest.

@@ -340,13 +340,15 @@ class ScenarioRun {
       return this.#check(inconclusive('run', `the scenario has link faults, but ${unavailable}`));
 
     this.#etcdWaits = new EtcdWaits(this.#request.scenario.awaitEtcd, this.#context, () => this.#etcdUses());
-    const idleCuts = await findIdleCuts(this.#context, () => this.#runSteps());
+    const unfollow = this.#run.observer.follow((event) => {
+      if (event.type !== 'fault-injected') return;
+      for (const message of this.#run.calls.addressedAmong(event.fault.targets))
+        this.#run.reportOnce(qualifier('reaches-development', message));
+    });
+    const idleCuts = await findIdleCuts(this.#context, () => this.#runSteps()).finally(unfollow);
     if (this.#request.interrupted.aborted) return;
     await this.#run.calls.look();
-    const hit = this.#context.faults.timeline.records.flatMap(({ fault }) => fault.targets);
     if (this.#run.refusal !== null) return this.#check(inconclusive('run', 'the test was refused'));
-    for (const message of this.#run.calls.addressedAmong(hit))
-      this.#request.report(qualifier('reaches-development', message));
     // A fault may have been effective before a connection escaped it.
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;
     if (missed !== null) this.#check(inconclusive('run', missed));

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { qualifier } from '../../base/qualifier.ts';
+import { lenientPolicy, qualifier } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -41,6 +41,7 @@ async function runHeadless(request: ScenarioRequest, attempts: StartAttempts): P
     ...runOptionsOf(request.scenario, request.file, request.flags),
     realAddresses: attempts.usesRealAddresses,
     discardsData: request.discardsData === true,
+    warningPolicy: request.policy ?? lenientPolicy,
   };
   const ran = await withHeadlessRun(wanted, request.report, async (run, { folders, stateDir }) => {
     run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);
@@ -53,7 +54,7 @@ async function runHeadless(request: ScenarioRequest, attempts: StartAttempts): P
       await request.viewer?.open(run);
       let performed: Redacted<ScenarioResult> | 'retry' | null = null;
       try {
-        performed = await perform(run, stateDir, logs, request, historyClock, attempts);
+        performed = await perform(run, stateDir, logs, { ...request, report: run.report }, historyClock, attempts);
         if (performed !== null && performed !== 'retry') request.onResult?.(performed);
         return performed;
       } finally {

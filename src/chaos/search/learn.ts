@@ -3,6 +3,7 @@
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { listed } from '../../base/english.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import { awaitedEtcdOf } from '../etcd-uses.ts';
 import { folderOf, runOptionsOf } from '../runner/options/run-options.ts';
 import type { Scenario } from '../scenario/scenario.ts';
@@ -73,7 +74,8 @@ export function protectData(first: Ran, topology: ReportedTopology, lab: Process
   const files = sharedFiles(first, topology, lab.subject);
   const cwd = realpathSync(folderOf(scenario, file));
   const contained = sharedContainerData(topology, scenario.explore.notData, cwd);
-  const names = [...dataNames(files, cwd), ...new Set(contained.map(({ type, name }) => `${type} ${name}`))];
+  const inContainers = [...new Set(contained.map(({ type, name }) => `${type} ${name}`))];
+  const names = [...dataNames(files, cwd), ...inContainers];
   // Without `shareData`, the second of two runs would be refused, whatever `notData` says.
   const exclusive = (topology.containerData ?? []).flatMap(({ type, name, isExclusive }) =>
     isExclusive ? `${type} ${name}` : [],
@@ -81,10 +83,18 @@ export function protectData(first: Ran, topology: ReportedTopology, lab: Process
   runInTurn([...new Set([...sharedServers(topology, scenario.explore), ...names, ...exclusive])], lab, note);
   if (names.length === 0) return [];
   if (files.length > 0)
-    note('trials change these files: keep data in $CLUSTERCTL_STATE_DIR, or list what is not data in explore.notData');
+    lab.qualify(
+      qualifier(
+        'trials-change-data',
+        `trials change ${shortList(dataNames(files, cwd))}: keep data in $CLUSTERCTL_STATE_DIR, or list what is not data in explore.notData`,
+      ),
+    );
   if (contained.length > 0)
-    note(
-      'trials change the data of these containers: use run --rm with folders below $CLUSTERCTL_STATE_DIR, or list the entry in explore.notData',
+    lab.qualify(
+      qualifier(
+        'trials-change-data',
+        `trials change the data of containers, ${shortList(inContainers)}: use run --rm with folders below $CLUSTERCTL_STATE_DIR, or list the entry in explore.notData`,
+      ),
     );
   if (scenario.explore.only.some((pattern) => pattern.split(/\s+/).includes('kill'))) return [];
   const owners = groupsOf(
@@ -110,8 +120,12 @@ export function sparedAtCalls(first: Ran, topology: ReportedTopology, subject: S
 export function runInTurn(shared: readonly string[], lab: ProcessLab, note: Note): void {
   if (shared.length === 0) return;
   lab.slots.jobs = 1;
-  const more = shared.length > namesMax ? [`${shared.length - namesMax} more`] : [];
-  note(`one trial runs at a time, because they share ${listed([...shared.slice(0, namesMax), ...more], 'and')}`);
+  note(`one trial runs at a time, because they share ${shortList(shared)}`);
+}
+
+function shortList(names: readonly string[]): string {
+  const more = names.length > namesMax ? [`${names.length - namesMax} more`] : [];
+  return listed([...names.slice(0, namesMax), ...more], 'and');
 }
 
 export function sharedFiles(

@@ -14,10 +14,9 @@ import { text as readAll } from 'node:stream/consumers';
 import { invariant } from '../../base/assert.ts';
 import { pipeHandover } from '../../base/files/pipe-handover.ts';
 import { parseObject } from '../../base/json-check.ts';
-import { noticeText } from '../../base/notice.ts';
+import { isQualifier, noticeText } from '../../base/notice.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
-import { plainText } from '../../base/plain-text.ts';
-import { type Qualifier, rowOf } from '../../base/qualifier.ts';
+import { endedText, endsTest, type Qualifier, rowOf, stackHints, type WarningPolicy } from '../../base/qualifier.ts';
 import type { Redactor } from '../../base/redactor.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
@@ -40,6 +39,7 @@ import { Slots } from './slots.ts';
 import { consistencyOf, type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
 import { judgesInTheEnd } from './timing.ts';
+import { parseQualifierRecord, trialFlags, trialQualifier } from './trial-qualifiers.ts';
 import { Violations } from './violations.ts';
 
 export interface LabOptions {
@@ -53,6 +53,7 @@ export interface LabOptions {
   /** Whether the evidence of a run that has passed is kept, too. */
   readonly keepsAll: boolean;
   readonly interrupted: AbortSignal;
+  readonly policy: WarningPolicy;
   /** Gets the line of each different warning and hint of the runs once, as soon as a run prints it. */
   readonly warn: (line: string) => void;
 }
@@ -70,13 +71,10 @@ interface Stack {
   textOf(script: Script): string;
 }
 
-/** How `chaos run` prints a qualifier without a place on standard error. */
-const printedQualifier = /^clusterctl: ((?:warning|hint): .*)$/;
-
 export class ProcessLab implements Lab {
   readonly slots: Slots;
   readonly violations = new Violations();
-  /** What the runs have reported about the stack. It may have duplicates. */
+  /** What `qualify` has got. It may have duplicates. */
   readonly qualifiers: Qualifier[] = [];
   subject: Subject;
   readonly #options: LabOptions;
@@ -92,6 +90,23 @@ export class ProcessLab implements Lab {
     this.#deadline = deadline;
     this.subject = options.subject;
     this.slots = new Slots(options.jobs);
+  }
+
+  /** Says which harmful warnings have ended the search. Null if none has. */
+  get endedByWarning(): string | null {
+    const harmful = this.qualifiers.filter((item) => endsTest(item, this.#options.policy));
+    return harmful.length === 0 ? null : endedText(harmful);
+  }
+
+  /** Adds a qualifier to the list of the search, and shows it once. A harmful warning may end all runs. */
+  qualify(item: Qualifier): void {
+    const { policy, warn } = this.#options;
+    this.qualifiers.push(item);
+    for (const line of [item, ...stackHints(item, policy)].map(noticeText)) {
+      if (!this.#warnings.has(line)) warn(line);
+      this.#warnings.add(line);
+    }
+    if (endsTest(item, policy)) this.#deadline.expire();
   }
 
   room(): Promise<Room> {
@@ -184,14 +199,18 @@ export class ProcessLab implements Lab {
       interrupted: signal,
       onResult: (result) => seen.push(result),
       progress: { begin() {}, end() {}, check() {} },
-      // The first run of the search has shown the warnings.
-      report: (notice) => void notices.push(noticeText(notice)),
+      policy: this.#options.policy,
+      report: (notice) => {
+        notices.push(noticeText(notice));
+        // The first run of the search has reported on the stack, but only this run may reach development.
+        if (isQualifier(notice) && rowOf(notice.code).isHarmful) this.#qualifyTrial(redactor.redact(notice), file);
+      },
     });
     writeFileSync(file, withoutPasswords(textOf(performed)));
     const cutOff = seen.find((result) => symptomsOf(result).length > 0) ?? null;
     const last = ran.ok ? ran.value : (cutOff ?? failures.pop());
     if (last !== undefined) await writeEvidence(redactor.redact(withFailures(last, failures)), folder);
-    if (!ran.ok && ran.error === 'interrupted') return cutOff;
+    if (!ran.ok && (ran.error === 'interrupted' || this.endedByWarning !== null)) return cutOff;
     if (!ran.ok) throw new Error(`cannot start the application: ${notices.join('; ')}`);
     return ran.value;
   }
@@ -211,16 +230,17 @@ export class ProcessLab implements Lab {
       '--discard-data',
       '--json',
       `--report=${folder}`,
+      ...trialFlags(this.#options.policy),
       ...unwrittenFlags(this.subject),
     ];
     // The run masks the passwords in its scenario, unless it is stopped before it has read the file.
-    return this.#play([...flags, '--', file], signal).finally(() => writeFileSync(file, withoutPasswords(text)));
+    return this.#play(flags, file, signal).finally(() => writeFileSync(file, withoutPasswords(text)));
   }
 
-  async #play(words: readonly string[], interrupted: AbortSignal): Promise<ScenarioResult | null> {
+  async #play(flags: readonly string[], file: string, interrupted: AbortSignal): Promise<ScenarioResult | null> {
     const handover = pipeHandover();
     // In our process group, a run would get Ctrl-C twice, and take that for an order to exit without cleaning up.
-    const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...words]), {
+    const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...flags, '--', file]), {
       env: { ...process.env, ...handover.env },
       detached: true,
     });
@@ -229,47 +249,31 @@ export class ProcessLab implements Lab {
     interrupted.addEventListener('abort', stop);
     const [output, errors] = await Promise.all([
       readAll(child.stdout),
-      this.#relayWarnings(child.stderr),
+      this.#relayQualifiers(child.stderr, file),
       once(child, 'close'),
     ]).finally(() => interrupted.removeEventListener('abort', stop));
     const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
-    for (const item of result?.qualifiers ?? []) {
-      const ofSearch = trialQualifier(item, result?.file ?? '');
-      if (ofSearch === null) continue;
-      this.qualifiers.push(ofSearch);
-      this.#warnOnce(noticeText(item));
-    }
     if (result !== undefined || interrupted.aborted) return result ?? null;
     throw new Error(
       `the process of a trial exited with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim() || 'if memory ran out, lower --jobs'}`,
     );
   }
 
-  /** Shows the warnings of a run while it still waits, as for a port. Resolves to all that the run has printed. */
-  async #relayWarnings(errors: Readable): Promise<string> {
+  /** Takes the qualifiers of a run while the run still waits, as for a port. Resolves to the rest of its errors. */
+  async #relayQualifiers(errors: Readable, file: string): Promise<string> {
     const lines: string[] = [];
     for await (const line of createInterface({ input: errors })) {
-      lines.push(line);
-      const [, shown] = printedQualifier.exec(line) ?? [];
-      if (shown !== undefined) this.#warnOnce(shown);
+      const item = parseQualifierRecord(line);
+      if (item === null) lines.push(line);
+      else this.#qualifyTrial(item, file);
     }
     return lines.join('\n');
   }
 
-  #warnOnce(text: string): void {
-    if (!this.#warnings.has(plainText(text))) this.#options.warn(text);
-    this.#warnings.add(plainText(text));
+  #qualifyTrial(item: Qualifier, file: string): void {
+    const ofSearch = trialQualifier(item, file);
+    if (ofSearch !== null) this.qualify(ofSearch);
   }
-}
-
-/**
- * Returns what a qualifier of the trial in `file` means for the search. One with a place in that file is left out: lint
- * has reported on the user's own file, and the steps are generated. The user cannot change their timing either.
- */
-export function trialQualifier(item: Qualifier, file: string): Qualifier | null {
-  if (item.place === file || item.place?.startsWith(`${file}:`)) return null;
-  const { code, text, place } = item;
-  return { level: rowOf(code).isOfSteps ? 'hint' : item.level, code, text, place };
 }
 
 function withFailures(result: ScenarioResult, failures: readonly ScenarioResult[]): ScenarioResult {

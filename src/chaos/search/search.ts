@@ -1,7 +1,7 @@
 /** A search, and how each kind of phase joins it. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
-import type { WarningPolicy } from '../../base/qualifier.ts';
+import type { Qualifier } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { SequenceRow } from '../scenario/sequence-table.ts';
@@ -19,14 +19,15 @@ export interface SearchRequest extends LabOptions {
   readonly forMs: number;
   /** The folder for the scenarios that are found. */
   readonly out: string;
-  readonly policy: WarningPolicy;
+  /** The warnings about the servers that the settings name. They have not been shown yet. */
+  readonly ofConfiguredHosts: readonly Qualifier[];
   readonly findingsMax?: number | undefined;
   readonly shard?: Shard | undefined;
   /** What a Raft is steered through. */
   readonly sequences: readonly SequenceFile[];
   readonly listener: SearchListener;
-  /** Resolves to whether the actions may go on calling the servers that their first run has called. */
-  mayCall(topology: ReportedTopology): Promise<boolean>;
+  /** Resolves to the warnings about the servers that the first run has called, or to `declined` if the user says no. */
+  mayCall(topology: ReportedTopology): Promise<readonly Qualifier[] | 'declined'>;
 }
 
 /** The row of an election sequence and its file, with `steps` and `expect` as they are written. */

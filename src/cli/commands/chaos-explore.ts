@@ -173,7 +173,9 @@ async function search(
       : '; no probes, so an outage goes unnoticed (add probes; without a load, ready checks do too)';
   if (!subject.isFromFlags) screen.note(`${file} with seed ${seed}${probes === '' ? noProbes : `; probes: ${probes}`}`);
   const consent = new HostConsent(plan?.config.testHosts ?? [], screen, interrupted.signal);
-  if (scenario.actions.length > 0 && plan !== null && !(await consent.allows(await configuredHosts(plan)))) {
+  const ofConfiguredHosts =
+    scenario.actions.length > 0 && plan !== null ? await consent.ask(await configuredHosts(plan)) : [];
+  if (ofConfiguredHosts === 'declined') {
     if (flags.report === null) rmSync(folder, { recursive: true });
     return interrupted.signal.aborted ? interruptedCode() : refuse(['no action was run']);
   }
@@ -192,7 +194,8 @@ async function search(
     interrupted: interrupted.signal,
     sequences: readSequences(examplesFolder),
     listener: screen,
-    mayCall: async (topology) => consent.allows(await calledHosts(topology, consent.known)),
+    ofConfiguredHosts,
+    mayCall: async (topology) => consent.ask(await calledHosts(topology, consent.known)),
     warn: (line) => screen.warn(line),
   }).finally(() => screen.close());
   if (explored.ok && !(flags.plan && explored.value.timeSpent !== undefined)) {

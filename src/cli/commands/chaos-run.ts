@@ -14,7 +14,7 @@ import { ChaosScreen } from '../chaos-screen.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
-import { durationFlag, numberFlag, switchFlag, textFlag, type Values } from '../flags.ts';
+import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { clusterFlags, readScenarios, scenarioFilesAt, withHints } from '../read-scenarios.ts';
 import { type Played, play } from '../scenario-play.ts';
@@ -47,6 +47,7 @@ export const ownFlags = {
   junit: textFlag('Write results for CI systems', { type: 'files' }),
   ...outputFlags,
   color: styleFlags.color,
+  ...unlisted({ trial: switchFlag('Run a trial for the search that reads standard error') }),
 };
 type OwnValues = Values<typeof ownFlags>;
 
@@ -99,6 +100,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues, hints: r
         seed,
         flags: ofCluster,
         policy: policyOf(flags),
+        isTrial: flags.trial,
         failsFast: flags['fail-fast'],
         lingerMs: flags.linger ?? 0,
         discardsData: flags['discard-data'],

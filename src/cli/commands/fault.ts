@@ -7,6 +7,7 @@ import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { bareShareWarning } from '../../faults/planning/bare-share.ts';
 import { flagsOf, parseFault } from '../../faults/planning/parse.ts';
 import { type FaultCommand, faultVerbs, verbCalled } from '../../faults/table.ts';
+import { runVariable } from '../../run/variables.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import { ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
@@ -22,6 +23,7 @@ import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
 import { tableLines } from '../table.ts';
 import { warn } from '../warn.ts';
+import { warnTest } from '../warn-test.ts';
 
 const details = `NAME is a process, or leader, follower, random, all or used-by:PROCESS.
 clusterctl help fault VERB shows the flags of a fault.`;
@@ -54,7 +56,7 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   const parsed = parseFault(words);
   if (!parsed.ok) return misused(`${parsed.error}\nRun clusterctl help fault for examples.`);
   const bareShare = bareShareWarning(parsed.value, words);
-  if (bareShare !== null) warn(bareShare);
+  if (bareShare !== null) await warnTest(bareShare);
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
   const asked = askTarget(target.value, { command: 'fault', fault: parsed.value, words });
@@ -64,10 +66,20 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   if (!reply.ok) return failed(`fault ${parsed.value.type}: ${reply.error}`);
   if (reply.fault === undefined) return failed(versionMismatch(target.value));
   const code = printResult(flags, reply.fault, linesOf(reply.fault, parsed.value.type === 'list'));
-  if (reply.fault.note !== undefined && !flags.json) complain(reply.fault.note);
+  await showNotes(reply.fault, flags.json);
   if (parsed.value.type === 'heal')
     for (const text of ineffectiveWarnings(reply.fault.faults)) warn(qualifier('no-effect', text));
   return code;
+}
+
+/** A test gets the warnings among the notes for its list. `--json` has printed all notes already. */
+async function showNotes({ note, qualifiers }: FaultReply, isJson: boolean): Promise<void> {
+  // A supervisor of 0.10.0 or earlier sends no qualifiers.
+  if (qualifiers === undefined && note !== undefined && !isJson) complain(note);
+  for (const item of qualifiers ?? []) {
+    if (item.level === 'warning' && process.env[runVariable]) await warnTest(item);
+    else if (!isJson) complain(item.text);
+  }
 }
 
 /** Waits for the response to `elect`. A signal heals the election, which would go on in the supervisor, and gives the exit code. */

@@ -17,6 +17,7 @@ import { runOptions } from '../run-options.ts';
 import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../run-screen.ts';
 import { runFlags, screenFlags } from '../shared-flags.ts';
 import { wantsDashboard } from '../terminal-use.ts';
+import { unusedProcfileHints } from '../unused-procfile.ts';
 import { warn } from '../warn.ts';
 
 const details = `On a terminal, it opens the dashboard. Ctrl-C stops all processes, and a second
@@ -65,6 +66,7 @@ export const command = defineCommand({
           '--etcd-flags has no effect without --members: add the flags to the etcd commands in the Procfile',
         ),
       );
+    if (task === null) for (const hint of await unusedProcfileHints(runOptions(flags), settings)) warn(hint);
     if (flags.detach && task === null) {
       const spelling = typed.get('grace');
       if (spelling !== undefined && !spelling.endsWith('grace') && flags.deadline === null)

@@ -38,7 +38,7 @@ import { choiceFlag, taking, type Values } from '../flags.ts';
 import { noCluster } from '../observed-run.ts';
 import { printResult } from '../output.ts';
 import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
-import { warn } from '../warn.ts';
+import { warnTest } from '../warn-test.ts';
 
 /** The delay between two polls. */
 const intervalMs = 50;
@@ -249,8 +249,8 @@ async function clustersMissing(
     goal.wasHealthy = true;
     return later('etcd has not reported its status');
   }
-  warn(
-    qualifier('other-command', `etcd does not report its status, so --for ${milestone} has checked only its health`),
+  await warnTest(
+    qualifier('health-only', `etcd does not report its status, so --for ${milestone} has checked only its health`),
   );
   return null;
 }

@@ -2,8 +2,9 @@
 
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { Notice } from '../../base/notice.ts';
 import { isWithin } from '../../base/paths.ts';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { endsTest, type Qualifier, qualifier, type WarningPolicy } from '../../base/qualifier.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { isAlive, type ListedContainer, type Mount } from '../../supervisor/containers/container.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
@@ -18,6 +19,7 @@ export interface ContainerSurroundings {
   readonly stateDir: string;
   /** Resolves to the runs of `start` as they are now. */
   development(): Promise<readonly DevelopmentRun[]>;
+  readonly policy: WarningPolicy;
   report(item: Qualifier): void;
 }
 
@@ -32,8 +34,8 @@ export class ContainerCheck {
     this.#around = around;
   }
 
-  /** Resolves to the refusal, or to null if the request may reach the engine. Never rejects. */
-  async refusalOf(spec: ProcessSpec, request: ContainerRequest): Promise<string | null> {
+  /** Resolves to the refusal, to an unreported warning that ends the test, or to null if the request may reach the engine. Never rejects. */
+  async refusalOf(spec: ProcessSpec, request: ContainerRequest): Promise<Notice | null> {
     const { verb, container } = request;
     const { id, name, composeService } = container;
     const isHarmless = verb === 'logs' || verb === 'wait' || (verb === 'start' && isAlive(container));
@@ -48,7 +50,9 @@ export class ContainerCheck {
     if (isAlive(container)) {
       const unknown = unknownHoldingsText(runs);
       if (unknown !== null) return takeoverRefusal(spec.entry, name, `which may be that of development; ${unknown}`);
-      this.#around.report(qualifier('taken-over', takeoverWarning(spec.entry, name)));
+      const takeover = qualifier('taken-over', takeoverWarning(spec.entry, name));
+      if (endsTest(takeover, this.#around.policy)) return takeover;
+      this.#around.report(takeover);
       this.#own.add(id);
       this.#takenOver.add(id).add(composeService ?? id);
       return null;

@@ -38,6 +38,8 @@ export interface FolderEvents {
   /** Gets the reason if a process that has already started turns out to use what is not the test's. */
   onRefused(reason: string): void;
   reportOnce(item: Qualifier): void;
+  /** Whether a warning has ended the test, so that no further etcd may open its folder. */
+  isEndedByWarning(): boolean;
 }
 
 export class FolderCheck {
@@ -161,7 +163,7 @@ export class FolderCheck {
     const refusal = busy === undefined ? this.#use(spec, call.cwd, folders, this.#hasOldData) : `${name}: ${busy}`;
     this.#settle(spec);
     if (refusal !== null) this.#events.onRefused(refusal);
-    return refusal === null;
+    return refusal === null && !this.#events.isEndedByWarning();
   }
 
   /** Records the folders of `start`, or judges those of a test. Returns the refusal, if any. */

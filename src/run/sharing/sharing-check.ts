@@ -9,8 +9,10 @@
  * | containers and their volumes          | while the client's request is held | container-check.ts    |
  * | addresses that the test reaches       | while it runs                      | call-watch.ts         |
  */
+
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { isQualifier } from '../../base/notice.ts';
+import { endsTest, lenientPolicy, type Qualifier, qualifier, type WarningPolicy } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { answers } from '../../base/system/bind.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
@@ -32,11 +34,13 @@ export class SharingCheck implements TestSurroundings {
   readonly copies: DevelopmentCopies;
   readonly #isTest: boolean;
   readonly #report: Report;
+  readonly #policy: WarningPolicy;
   readonly #folders: FolderCheck;
   readonly #containers: ContainerCheck;
   /** The refusals of processes without autostart, by name. They count once the process starts. */
   readonly #postponed = new Map<string, string>();
   readonly #reported = new Set<string>();
+  #isEndedByWarning = false;
   #isDefaultPortTaken: boolean | null = null;
   #ofLaterClusters: readonly string[] = [];
 
@@ -45,15 +49,18 @@ export class SharingCheck implements TestSurroundings {
     const procfile = options.members === null ? procfileLocation(options) : null;
     this.#isTest = options.isIsolated;
     this.#report = report;
+    this.#policy = options.warningPolicy ?? lenientPolicy;
     this.copies = new DevelopmentCopies(procfile);
     this.#folders = new FolderCheck(options, requestFolder, {
       reportOnce: (item) => this.reportOnce(item),
       onRefused: (text) => this.onRefused(text),
+      isEndedByWarning: () => this.#isEndedByWarning,
     });
     this.#containers = new ContainerCheck({
       procfile,
       stateDir: stateDirOf(options),
       development: () => askDevelopment(procfile),
+      policy: this.#policy,
       report: (item) => this.reportOnce(item),
     });
   }
@@ -110,7 +117,8 @@ export class SharingCheck implements TestSurroundings {
     // `compose down` would remove the whole project.
     for (const other of all)
       if (other.containers.started.hasProjectOf(request.container.composeService)) other.withholdStop();
-    this.onRefused(refusal);
+    if (isQualifier(refusal)) this.reportOnce(refusal);
+    else this.onRefused(refusal);
     process.killAlone();
     return false;
   }
@@ -125,8 +133,9 @@ export class SharingCheck implements TestSurroundings {
       this.reportOnce(qualifier('reaches-development', `the test may reach development servers; ${unknown}`));
   }
 
-  /** Reports a warning or a hint, unless this run has reported it before. */
+  /** Reports a warning or a hint, unless this run has reported the same text. */
   reportOnce(item: Qualifier): void {
+    this.#isEndedByWarning ||= endsTest(item, this.#policy);
     if (!this.#reported.has(item.text)) this.#report(item);
     this.#reported.add(item.text);
   }

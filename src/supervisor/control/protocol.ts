@@ -18,6 +18,7 @@ import {
   orElse,
   parseObject,
 } from '../../base/json-check.ts';
+import type { Qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { DashboardConfig } from '../config/settings.ts';
@@ -124,6 +125,8 @@ export interface FaultReply {
   readonly hint?: string;
   /** Warnings, one on each line: that real etcd recovers more slowly, or that `--env` cannot reach its process. */
   readonly note?: string;
+  /** The lines of `note`, each with its code and level. */
+  readonly qualifiers?: readonly Qualifier[];
   /** The result for people, with a line for each fault. */
   readonly text: string;
   /** The faults that were injected, healed or listed. */
@@ -230,6 +233,14 @@ export interface WaitedRequest {
   readonly clusters: readonly string[] | null;
 }
 
+/** A command that a test has started adds a warning to the list of that test. */
+interface WarnRequest {
+  readonly command: 'warn';
+  /** A `QualifierCode`, validated by its handler. */
+  readonly code: string;
+  readonly text: string;
+}
+
 export type AnyRequest =
   | EmptyingRequest
   | ScaleRequest
@@ -240,6 +251,7 @@ export type AnyRequest =
   | DashboardRequest
   | EtcdRequest
   | EndpointsRequest
+  | WarnRequest
   | WaitedRequest;
 
 export interface EventLine {
@@ -268,7 +280,7 @@ export interface ControlFailure {
   readonly ok: false;
   readonly error: string;
   /** Set for the failures that a client may handle. */
-  readonly code?: 'unknown-command' | 'unknown-process';
+  readonly code?: 'unknown-command' | 'unknown-process' | 'test-ended';
 }
 
 /** The status of a run, as in `status --json`. Fields are only ever added. A changed meaning raises `version`. */
@@ -386,6 +398,10 @@ export function parseRequest(line: string): ParsedRequest {
         clusters: orElse(anyListOf(anyText), null),
       })(value, command);
       return waited.ok ? ok({ command, ...waited.value }) : waited;
+    }
+    case 'warn': {
+      const warning = atLeast({ code: anyText, text: anyText })(value, command);
+      return warning.ok ? ok({ command, ...warning.value }) : warning;
     }
     case 'scale':
       return withWatch(scaleRequest(value['counts']), value);

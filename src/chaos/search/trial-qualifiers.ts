@@ -1,0 +1,32 @@
+/** How the qualifiers of a trial get from its process to the search, and what they mean there. Pure. */
+import { parseObject } from '../../base/json-check.ts';
+import { isQualifierCode, type Qualifier, qualifier, rowOf, type WarningPolicy } from '../../base/qualifier.ts';
+
+/** Returns the flags with which `chaos run` prints its qualifiers as records, and ends at a harmful warning. */
+export function trialFlags({ failOnWarnings, acceptWarnings }: WarningPolicy): readonly string[] {
+  const accepted = acceptWarnings.length === 0 ? [] : [`--accept-warnings=${acceptWarnings.join(',')}`];
+  return ['--trial', ...(failOnWarnings ? ['--fail-on-warnings', ...accepted] : [])];
+}
+
+/** Returns the line that a trial writes to standard error. */
+export function qualifierRecord({ code, text, place }: Qualifier): string {
+  return `${JSON.stringify({ code, text, place })}\n`;
+}
+
+/** Returns null for any other line. */
+export function parseQualifierRecord(line: string): Qualifier | null {
+  const { code, text, place } = parseObject(line) ?? {};
+  if (typeof code !== 'string' || !isQualifierCode(code) || typeof text !== 'string') return null;
+  return qualifier(code, text, typeof place === 'string' ? place : null);
+}
+
+/**
+ * Returns what a qualifier of the trial in `file` means for the search. A qualifier with a place in that file is left
+ * out unless it is harmful: lint has reported on the user's own file, and the steps are generated. The user cannot
+ * change their timing either.
+ */
+export function trialQualifier(item: Qualifier, file: string): Qualifier | null {
+  const { code, text, place } = item;
+  if (place === file || place?.startsWith(`${file}:`)) return rowOf(code).isHarmful ? qualifier(code, text) : null;
+  return { level: rowOf(code).isOfSteps ? 'hint' : item.level, code, text, place };
+}

@@ -1,0 +1,26 @@
+/** Passes on all notices of a run, and notices the warnings that end a test before it does more harm. */
+import { isQualifier } from '../base/notice.ts';
+import { endedText, endsTest, lenientPolicy, type Qualifier } from '../base/qualifier.ts';
+import type { RunOptions } from './options.ts';
+import type { Report } from './report.ts';
+
+export class HarmGuard {
+  /** Gets the reason at each such warning, before `report` returns. */
+  onHarm: (reason: string) => void = () => {};
+  readonly report: Report;
+  readonly #harmful: Qualifier[] = [];
+
+  constructor({ warningPolicy = lenientPolicy }: RunOptions, report: Report) {
+    this.report = (notice) => {
+      report(notice);
+      if (!isQualifier(notice) || !endsTest(notice, warningPolicy)) return;
+      this.#harmful.push(notice);
+      this.onHarm(endedText(this.#harmful));
+    };
+  }
+
+  /** Why the run must not go on, or null. */
+  get reason(): string | null {
+    return this.#harmful.length === 0 ? null : endedText(this.#harmful);
+  }
+}
