@@ -1,4 +1,6 @@
 /** Crosses each code of a warning with each entry point where it can occur. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import {
   lenientPolicy,
@@ -51,15 +53,15 @@ const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
   'dropped-option': ['library'],
   'ignored-exit-code': ['scenario', 'search'],
   'background-process': ['scenario', 'search'],
-  'bare-share': ['scenario', 'search', 'library'],
+  'bare-share': everywhere,
   'doubtful-step': ['scenario', 'search'],
   'empty-check': ['scenario', 'search', 'library'],
   'unmatched-pattern': ['scenario', 'search'],
   'ambiguous-response': ['scenario', 'search'],
-  'default-endpoint': ['scenario'],
+  'default-endpoint': everywhere,
   'silent-process': ['scenario'],
   'unused-folder': ['scenario', 'search'],
-  'partial-fault': ['scenario', 'search', 'library'],
+  'partial-fault': everywhere,
   'taken-over': ['scenario', 'search', 'test', 'library'],
   'reaches-development': ['scenario', 'search', 'test', 'library'],
   crash: ['test', 'library'],
@@ -137,4 +139,51 @@ it('a search leaves out what has its place in the file of a trial', () => {
   const places = ['trial.yaml', 'trial.yaml:3', 'Procfile:1'];
   const kept = places.map((place) => trialQualifier(qualifier('procfile-line', '', place), 'trial.yaml')?.place);
   expect(kept).toEqual([undefined, undefined, 'Procfile:1']);
+});
+
+/** The tests that plant the cause of each code, and find that code. The tests above only pass codes along. */
+const producers: Readonly<Record<string, string>> = {
+  'base/qualifier': 'stack-accepts-harm',
+  'chaos/load/response-forms': 'ambiguous-response',
+  'chaos/phases/faults/fault-phase': 'essential-trial',
+  'chaos/runner/crashes/crashes': 'removal-panic',
+  'chaos/runner/faults/under-fault': 'passed-after-fault outlasted-fault gap-ended-by-heal unchecked-cluster',
+  'chaos/runner/lint/lint': 'doubtful-step unmatched-pattern ignored-exit-code background-process empty-check',
+  'chaos/runner/steps/overlaps': 'missed-overlap',
+  'chaos/runner/test-judge': 'no-effect',
+  'chaos/search/other-host': 'other-host',
+  'chaos/verdict/atomic-searches': 'open-question not-covered untested caveat',
+  'chaos/verdict/sightings': 'search-stopped unexplained-failure',
+  'cli/hints': 'other-command degraded-cluster unused-procfile',
+  'cli/wait': 'health-only',
+  'e2e/chaos/sabotages.slow': 'reused-election silent-process',
+  'e2e/chaos/waits.slow': 'slow-start',
+  'e2e/chaos/without-tap.slow': 'start-repeated',
+  'e2e/cli/session.slow': 'dropped-option',
+  'e2e/cli/test-warnings.slow':
+    'bare-share partial-fault default-endpoint ignored-flag ignored-steps incomplete-scenario incomplete-evidence ' +
+    'unused-folder out-of-reach trials-change-data recovery',
+  'e2e/faults/remote-faults.slow': 'member-returned',
+  'e2e/library/warnings.slow': 'crash idle-cut fault-already-over',
+  'e2e/run/sharing.slow': 'unseen-data stray-etcdctl reaches-development',
+  'library/warnings': 'unknown-option no-effect-yet',
+  'run/container-check': 'taken-over',
+  'run/qualifier-causes':
+    'changes-data bypassed-cluster port-in-use other-run ignored-file procfile-line env-line unset-variable ' +
+    'ignored-setting missing-program missing-member not-saved no-control no-tracer http-proxy relay-error no-tap ' +
+    'interrupted-connect replaced-endpoints default-port cleanup',
+};
+
+it('each code has a test that produces it', () => {
+  const named = Object.entries(producers).flatMap(([file, codes]) => {
+    const text = readFileSync(join(import.meta.dirname, `../${file}.test.ts`), 'utf8');
+    return codes.split(' ').filter((code) => text.includes(code));
+  });
+  expect(qualifierCodes.filter((code) => !named.includes(code))).toEqual([]);
+});
+
+it("a search keeps a harmful warning about a trial's step, without its place", () => {
+  expect(trialQualifier(qualifier('default-endpoint', 'a', 'trial.yaml:3'), 'trial.yaml')).toEqual(
+    qualifier('default-endpoint', 'a'),
+  );
 });

@@ -2,10 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, type MockInstance, onTestFinished, vi } from 'vitest';
+import { ok } from '../../src/base/result.ts';
 import { commands } from '../../src/cli/command-table.ts';
 import { command, whyDown } from '../../src/cli/commands/wait.ts';
 import { exitCode } from '../../src/cli/exit-codes.ts';
 import { valuesOf } from '../../src/cli/flags.ts';
+import { MemberProbe } from '../../src/etcd/client/member-probe.ts';
+import { plainEndpoint } from '../../src/etcd/member-endpoint.ts';
 import { controlFolder, socketPath } from '../../src/supervisor/control/path.ts';
 import type { ProcessStatus } from '../../src/supervisor/control/protocol.ts';
 import { ControlServer } from '../../src/supervisor/control/server.ts';
@@ -108,6 +111,40 @@ it('a wait for the exit goes on after the socket of the run is gone, as at a log
     rmSync(folder, { recursive: true, force: true });
   }
   expect(code).toBe(exitCode.ok);
+});
+
+it("in a test, a wait that could check only the health of etcd adds a warning to the test's list", async () => {
+  const stderr = captureStderr();
+  const folder = mkdtempSync(join(tmpdir(), 'ctl-wait-'));
+  vi.stubEnv('XDG_RUNTIME_DIR', folder);
+  vi.stubEnv('CLUSTERCTL_RUN', folder);
+  const isHealthy = vi.spyOn(MemberProbe.prototype, 'takesPart').mockResolvedValue(ok([]));
+  const etcd = status('etcd', { ready: true, endpoint: plainEndpoint('http://etcd.invalid') });
+  const control = controlFolder();
+  if (!control.ok) throw new Error(control.error);
+  const requests: unknown[] = [];
+  const listening = await ControlServer.listen(socketPath(control.value, { type: 'cluster', stateDir: folder }), {
+    answer: async (request) => {
+      requests.push(request);
+      const run = { version: 1, pid: 1, source: folder, startedAt: '', history: null, faults: [] } as const;
+      const observation = { atMs: 0, startedMs: 0, processes: [], links: [], faults: [], events: [], messages: [] };
+      return { ok: true, status: { ...run, processes: [etcd] }, observation };
+    },
+    follow: () => () => {},
+    terminal: () => null,
+    lines: () => () => {},
+  });
+  if (listening.type === 'taken') throw new Error('not prepared');
+  onTestFinished(async () => {
+    await listening.server.close();
+    isHealthy.mockRestore();
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  expect(await wait('--for=caught-up')).toBe(exitCode.ok);
+  expect(requests).toContainEqual({ command: 'warn', code: 'health-only', text: expect.stringContaining('health') });
+  expect(stderr).not.toHaveBeenCalled();
 });
 
 it('a wait for the exit goes on while the supervisor listens but does not respond', async () => {

@@ -127,6 +127,12 @@ it.concurrent('a container that was started by hand is taken over after a warnin
   const project = await develop(test, files, 'docker compose up -d other');
   await project.shell(`echo 'other: docker compose up other' > Procfile.test; echo '{}' > test.yaml`);
 
+  await project.shell(`echo 'processes: { other: { stop: docker compose down } }' > strict.yaml`);
+  const strict = await project.attempt('test --fail-on-warnings -f Procfile.test --config strict.yaml echo ran');
+  test.expect(strict).toMatch(/takes over the container.*--accept-warnings taken-over\nexit 3$/s);
+  test.expect(strict).not.toMatch(/^ran$/m);
+  await project.expectUnharmed();
+
   const output = await project.attempt('test -f Procfile.test --config test.yaml echo ran');
   test
     .expect(output)

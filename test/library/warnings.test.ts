@@ -1,5 +1,8 @@
 import { afterEach, expect, it, vi } from 'vitest';
+import { lenientPolicy, type Qualifier, qualifier } from '../../src/base/qualifier.ts';
 import { startCluster } from '../../src/library/start-cluster.ts';
+import { Warnings } from '../../src/library/warnings.ts';
+import type { FaultFacts } from '../../src/supervisor/observe/model.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -11,4 +14,20 @@ it('startCluster() warns once of each unknown option', async () => {
     'startCluster() ignores the unknown option member: did you mean members?',
     expect.stringContaining('unknown option colour: the options are members, procfile,'),
   ]);
+  expect(warned).toHaveBeenCalledWith(expect.any(String), 'ClusterctlWarning', 'unknown-option');
+});
+
+it('a fault on a service that has shown no effect yet gets a hint', () => {
+  const shown: Qualifier[] = [];
+  const reply = { text: '', faults: [{ targets: ['db'] } as unknown as FaultFacts], hint: 'nobody has called db' };
+  new Warnings(lenientPolicy, (item) => shown.push(item)).ofReply(reply, [{ name: 'db' }]);
+  expect(shown).toMatchObject([{ code: 'no-effect-yet', text: 'nobody has called db' }]);
+});
+
+it('stack gets its hint also if it accepts an earlier warning about data', () => {
+  const shown: string[] = [];
+  const warnings = new Warnings({ failOnWarnings: true, acceptWarnings: [] }, ({ code }) => shown.push(code));
+  warnings.add([qualifier('changes-data', 'a')]);
+  warnings.accept(['stack']);
+  expect([warnings.endTest(), shown]).toEqual([null, ['changes-data', 'stack-accepts-harm']]);
 });

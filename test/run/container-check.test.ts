@@ -159,6 +159,11 @@ describe('a running container', () => {
     expect([await request('stop', running), await request('start', successor)]).toEqual([null, null]);
   });
 
+  it('that was started by hand is left alone with failOnWarnings, also by a later request', async () => {
+    const { request } = testBeside([running], [], true, { failOnWarnings: true, acceptWarnings: [] });
+    for (const verb of ['attach', 'stop']) expect(await request(verb, running)).toMatchObject({ code: 'taken-over' });
+  });
+
   it.each(['silent', 'outdated'] as const)("is not taken over while the project's start is %s", async (state) => {
     expect(await testBeside([running], [startOf(state)]).request('attach', running)).toContain(
       'cannot tell what it uses',

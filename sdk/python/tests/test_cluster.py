@@ -166,3 +166,29 @@ def test_missing_or_other_program(monkeypatch: pytest.MonkeyPatch, program: str,
     monkeypatch.setenv("CLUSTERCTL_PROGRAM", program)
     with pytest.raises(ClusterError, match=message):
         Cluster()
+
+
+@pytest.mark.parametrize("flags", [[], ["-s"], ["-n", "2"]])
+def test_summary_has_the_warnings_that_a_test_captures(pytester: pytest.Pytester, flags: list[str]) -> None:
+    pytester.makepyfile("""
+        import pytest
+        pytestmark = pytest.mark.etcd_cluster(members=1)
+
+        def test_output(etcd_cluster, capsys):
+            etcd_cluster.call("warn", code="dropped-option", text="first")
+            capsys.readouterr()
+
+        def test_parts(etcd_cluster, subtests):
+            with subtests.test():
+                etcd_cluster.call("warn", code="dropped-option", text="second")
+    """)
+    result = pytester.runpytest_subprocess(*flags)
+    assert result.ret == 0
+    result.stdout.fnmatch_lines(["*::test_output", "  clusterctl: warning: first *"], consecutive=True)
+    result.stdout.fnmatch_lines(["*::test_parts", "  clusterctl: warning: second *"], consecutive=True)
+
+
+def test_plugin_loads_in_a_pytest_that_exports_no_types() -> None:
+    """pytest 6 lacks `Config`, and pytest 5 `FixtureRequest` too."""
+    program = "import pytest; del pytest.Config, pytest.FixtureRequest; import clusterctl.pytest_plugin"
+    subprocess.run([sys.executable, "-c", program], check=True)

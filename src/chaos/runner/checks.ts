@@ -128,7 +128,7 @@ function crashCheck(performance: Performance): Check {
     start: () => crashes.start(),
     async judge() {
       const reports = await crashes.checks(await untilStable(request, context, performance));
-      for (const text of await crashes.warnings()) context.qualify('removal-panic', text);
+      for (const { code, text } of await crashes.warnings()) context.qualify(code, text);
       return reports;
     },
   };

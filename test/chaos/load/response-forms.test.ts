@@ -1,4 +1,5 @@
 /** How the responses of HTTP stores are read. The stores run in this process. */
+
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -6,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { textsOf } from '../../../src/base/qualifier.ts';
 import { ok } from '../../../src/base/result.ts';
 import { checkWorkload } from '../../../src/chaos/history/workloads/check.ts';
 import type { OperationType } from '../../../src/chaos/history/workloads/history.ts';
@@ -92,7 +94,7 @@ async function perform(leader: Respond, follower: Respond | null, options: Optio
 
   let warnings: readonly string[];
   try {
-    warnings = await run.start();
+    warnings = textsOf(await run.start(), 'ambiguous-response');
     isLate = true;
     if (losesData) values.clear();
     await Promise.all(nodes.map(({ name }) => run.readAt(name, 'k1')));

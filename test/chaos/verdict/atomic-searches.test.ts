@@ -64,7 +64,8 @@ it('a search is inconclusive until its question is answered', async () => {
     storesIds: true,
     explore: 'only: [call orders --lose-request]',
   };
-  const { outcome, questions: [question = expect.unreachable()] = [] } = await simulateSearch(limited);
+  const { outcome, qualifiers, questions: [question = expect.unreachable()] = [] } = await simulateSearch(limited);
+  expect(qualifiers.map(({ code }) => code)).toContain('open-question');
   expect([outcome, question.text]).toEqual([
     'inconclusive',
     expect.stringContaining('a failed action leaves buckets updated behind'),
@@ -154,7 +155,12 @@ describe('a search that runs out of time', () => {
 });
 
 it('a search is inconclusive if its action writes nothing', async () => {
-  const { outcome, gaps } = await simulateSearch({ ...plainDraw, calls: ['select from prices'], commits: [] });
+  const { outcome, gaps, qualifiers } = await simulateSearch({
+    ...plainDraw,
+    calls: ['select from prices'],
+    commits: [],
+  });
+  expect(qualifiers.map(({ code }) => code)).toEqual(expect.arrayContaining(['not-covered', 'untested']));
   expect([outcome, gaps.join()]).toEqual(['inconclusive', expect.stringContaining('can read no write')]);
 });
 

@@ -91,6 +91,7 @@ describe('--max-findings 1', () => {
   ])('ends the search at %s only after the repetitions, however long they take', async (severity, defect) => {
     expect(await simulateRaftSearch(defect, { findingsMax: 1, failedRunMs: 40_000, forMs: 900_000 })).toMatchObject({
       summary: expect.stringContaining('ended by --max-findings'),
+      qualifiers: expect.arrayContaining([expect.objectContaining({ code: 'search-stopped' })]),
       findings: [{ severity, repeated: true }],
     });
   });
@@ -144,7 +145,8 @@ it('a search says at once, and only once, that its sequences cannot fit', async 
 });
 
 it('a failure of a survey is printed when the survey ends', async () => {
-  const { lines, outcome } = await simulateRaftSearch(failing('survey', lostWrite), { surveyed: [] });
+  const { lines, outcome, qualifiers } = await simulateRaftSearch(failing('survey', lostWrite), { surveyed: [] });
   expect(lines.find(({ text }) => text.startsWith('! outside the trials'))?.atMs).toBeLessThan(60_000);
   expect(outcome).toBe('inconclusive');
+  expect(qualifiers.map(({ code }) => code)).toContain('unexplained-failure');
 });

@@ -96,6 +96,7 @@ settle: 0s`,
     for (const text of [output, ...['junit.xml', 'summary.md', 'report.html'].map((file) => read(`evidence/${file}`))])
       for (const warning of expected) expect(text).toMatch(warning);
     expect(output.match(/s.yaml:\d.*warning/g)).toHaveLength(expected.length - 1);
+    for (const code of ['reused-election', 'silent-process']) expect(read('evidence/summary.md')).toContain(code);
     expect(read('healed')).toContain('without an observed effect');
     expect(read('evidence/result.json')).toContain('`kill web` still keeps web down; db is still stopped');
   });

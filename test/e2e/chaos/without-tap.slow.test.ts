@@ -71,8 +71,9 @@ const isolation = `expect: { failover: < 6s }
 steps: [{ wait: 1s }, { fault: partition --isolate leader, for: 8s, until: failover }]`;
 
 it('a cut of members that check addresses is inconclusive after a third start', options, async (test) => {
-  const { chaos } = projectWith(test, 'checks-addresses', isolation);
-  const output = await chaos('run s.yaml', 3);
+  const { chaos, read } = projectWith(test, 'checks-addresses', isolation);
+  const output = await chaos('run s.yaml --report evidence', 3);
+  expect(read('evidence/result.json')).toContain('"start-repeated"');
   expect(output).toMatch(/starts once more[\s\S]*twice failed to form/);
   expect(output).toContain('the scenario has link faults, but kv runs with its real addresses');
 });

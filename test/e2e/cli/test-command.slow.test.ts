@@ -56,6 +56,33 @@ it('warns of a crash, but not of a fault, a stop or a task, and keeps the exit c
   ]);
 });
 
+it('a failed command is followed by the faults, the exits and the last lines, but not by the shutdown', async () => {
+  const web = "trap 'echo bye; exit' TERM; until test -e go; do sleep 0.05; done; echo no table orders; touch logged";
+  writeFileSync(join(place.cwd, 'Procfile'), `web: ${web}; sleep 1000 & wait\ndb: exec sleep 1000`);
+  const run = test(
+    `${place.installation.bin} fault kill db; touch go; until test -e logged; do sleep 0.05; done; exit 7`,
+  );
+
+  expect((await run.ended).code).toBe(7);
+  expect(run.stderr).toMatch(/db is killed.*\n.*db terminated by SIGKILL\n {2}web \| no table orders\n.*--keep/);
+  expect(run.stderr + run.stdout).not.toContain('bye');
+});
+
+it('names the process that is not ready and its check while it waits, at an interrupt, and at the timeout', async () => {
+  writeFileSync(join(place.cwd, 'Procfile'), 'web: exec sleep 1000\ndb: echo wrong password; exec sleep 1000');
+  writeFileSync(
+    join(place.cwd, 'clusterctl.yaml'),
+    'processes: { web: { dependsOn: [db] }, db: { ready: { log: listening } } }',
+  );
+  const [waiting, late] = [test('--timeout', '1h', 'true'), test('--timeout', '2s', 'true')];
+  await waiting.complained(/db is waiting for .*listening/);
+
+  expect([(await waiting.endBy('SIGTERM')).code, (await late.ended).code]).toEqual([143, 124]);
+  expect(waiting.stderr).toMatch(/interrupted while db is waiting for .*listening/);
+  for (const { stderr } of [waiting, late])
+    expect(stderr).toMatch(/db is waiting for .*listening.*db \| wrong password/s);
+});
+
 it('refuses an empty command', async () => {
   expect((await test('--', ' ').ended).code).toBe(2);
 });

@@ -39,8 +39,9 @@ it('warns of a member that comes back by itself during its kill', async () => {
     { wait: 'leader' },
     { wait: '3s' },
   ];
-  const { exitCode, all } = await run(['chaos', 'run', write('a.yaml', { cluster, load: false, steps })]);
+  const { exitCode, all } = await run(['chaos', 'run', write('a.yaml', { cluster, load: false, steps }), '--json']);
   expect([exitCode, all]).toEqual([0, expect.stringContaining('warning: etcd1 came back by itself before its kill')]);
+  expect(all).toContain('"code":"member-returned"');
 });
 
 it('names `for` if a command outlasts it', async () => {

@@ -87,6 +87,14 @@ async function expectRefusal(line: string, reason: string): Promise<void> {
   expect(existsSync(join(cwd, 'ran')), line).toBe(false);
 }
 
+/** With `--fail-on-warnings`, the warning with this code must end the test before its command or its step `touch ran`. */
+async function expectEnd(line: string, code: string): Promise<void> {
+  rmSync(join(cwd, 'ran'), { force: true });
+  const ended = await run(line.replace(/^clusterctl (?:test|chaos \w+)/, '$& --fail-on-warnings'));
+  expect(ended).toEqual({ code: 3, output: expect.stringContaining(`remove the cause of ${code},`) });
+  expect(existsSync(join(cwd, 'ran')), line).toBe(false);
+}
+
 async function developBehindScript(program: string): Promise<void> {
   write('db.sh', `exec "${program}" --data-dir "$(pwd)/data" ${flags}`);
   write('Procfile', 'db: sh db.sh');
@@ -134,12 +142,17 @@ it('a script that copies the development data runs, with a warning that its etcd
   write('Procfile', `copy: cp -R data copy && etcd --data-dir copy ${flags}`);
   write('clusterctl.yaml', 'processes: { copy: { ready: { log: ready to serve } } }');
   expect(await succeed('clusterctl test true')).toMatch(/^[^\n]*does not know as a member[^\n]*$/);
+
+  write('Procfile', `copy: true && etcd --data-dir new ${flags}`);
+  await expectEnd('clusterctl test touch ran', 'stray-etcdctl');
+  expect(existsSync(join(cwd, 'new'))).toBe(false);
 });
 
 it('a member whose files cannot be seen gets a warning', async () => {
   write('Procfile', 'db: exec sleep 1000');
   write('clusterctl.yaml', `processes: { db: { ready: started, etcd: { endpoint: "${url}" } } }`);
   expect(await succeed('clusterctl test true')).toContain('cannot see where its etcd keeps its data');
+  await expectEnd('clusterctl test touch ran', 'unseen-data');
 });
 
 it('etcdctl in a test without members warns of its default address, unless it has --endpoints', async () => {
@@ -156,8 +169,12 @@ it('etcdctl in a test without members warns of its default address, unless it ha
   const output = await succeed('clusterctl chaos run s.yaml');
 
   expect(output.match(/s\.yaml:\d+(?=: warning: .*default address)/g), output).toEqual(['s.yaml:4']);
-  expect(readFileSync(join(cwd, 'default'), 'utf8')).toMatch(/^clusterctl: warning: .*default address/);
-  expect(readFileSync(join(cwd, 'named'), 'utf8')).not.toContain('warning');
+  // The command in the script has handed its warning to the scenario.
+  expect(output.match(/^clusterctl: warning: .*default address/gm), output).toHaveLength(1);
+  for (const file of ['default', 'named']) expect(readFileSync(join(cwd, file), 'utf8')).not.toContain('warning');
+
+  write('s.yaml', 'cluster: { procfile: Procfile }\nsteps: [{ etcdctl: version > ran }]');
+  await expectEnd('clusterctl chaos run s.yaml', 'default-endpoint');
 });
 
 it('an etcdctl step in a test without members gets the ETCDCTL_ENDPOINTS of a declared service', async () => {
@@ -285,9 +302,11 @@ describe('beside the development copies of its entries', () => {
     await expectRefusal('clusterctl chaos explore s.yaml --plan', reason);
     expect(await succeed('clusterctl test true')).toContain(`warning: ${reason}`);
     expect(await succeed('node library.mjs')).toContain(reason);
+    await expectEnd('clusterctl test touch ran', 'reaches-development');
 
     write('.env', `DB_URL=tcp://localhost:${db}\nLAZY=1`);
     expect(await succeed('clusterctl chaos run s.yaml')).toContain(`web may reach localhost:${db} (DB_URL)`);
+    await expectEnd('clusterctl chaos run s.yaml', 'reaches-development');
     write('.env', `DB_URL=tcp://localhost:${db}`);
     settings(undefined, undefined, 'services: { shared: { env: DB_URL } }');
     expect(await succeed('clusterctl chaos run s.yaml')).not.toContain('clusterctl start');

@@ -24,7 +24,7 @@ interface Line {
   readonly text: string;
   /** The line as it was written. */
   readonly raw: string;
-  readonly isQualifier: boolean;
+  readonly isWarning: boolean;
 }
 
 type Move =
@@ -101,8 +101,8 @@ class Model {
 
   shown(): Line[] {
     return this.lines
-      .filter(({ lane, isQualifier, raw, number }) => {
-        const passes = this.level === 'all' || isQualifier;
+      .filter(({ lane, isWarning, raw, number }) => {
+        const passes = this.level === 'all' || isWarning;
         return (
           passes && !this.hidden.has(lane) && number >= (this.floors[lane] ?? 0) && new RegExp(this.pattern).test(raw)
         );
@@ -396,8 +396,8 @@ function apply(view: LogView, model: Model, one: Move, folder: string, clocks: n
       const raws = texts.map((text, at) => (one.warnings[at] === true ? `{"level":"warn","msg":"${text}"}` : text));
       appendRecord(folder, name, one.ms, `${raws.join('\n')}\n`);
       for (const [at, text] of texts.entries()) {
-        const isQualifier = one.warnings[at] === true;
-        model.lines.push({ lane: one.lane, number: first + at, orderMs, text, raw: raws[at] ?? '', isQualifier });
+        const isWarning = one.warnings[at] === true;
+        model.lines.push({ lane: one.lane, number: first + at, orderMs, text, raw: raws[at] ?? '', isWarning });
       }
       return;
     }

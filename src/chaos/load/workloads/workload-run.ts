@@ -5,6 +5,7 @@
 
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import type { Result } from '../../../base/result.ts';
 import type { Coverage } from '../../history/coverage.ts';
 import type { WitnessEntry } from '../../history/verdict.ts';
@@ -120,7 +121,7 @@ export class WorkloadRun {
    * Resolves when the store has data, and the clients are at work, to warnings about how its responses are read. Rejects
    * with what the first pass has found.
    */
-  async start(): Promise<readonly string[]> {
+  async start(): Promise<readonly Qualifier[]> {
     const { isAmbiguous, warnings } = await new FirstPass(
       [...this.#clients.keys()],
       this.#requests,
@@ -134,7 +135,7 @@ export class WorkloadRun {
     const planned = [...this.#clients.values()].filter(({ isStandby }) => !isStandby);
     const turnMs = (1_000 * planned.length) / this.#plan.perSecond;
     this.#loops = Promise.allSettled([...this.#clients].map(([client, place]) => this.#work(client, place, turnMs)));
-    return warnings;
+    return qualifiersOf('ambiguous-response', warnings);
   }
 
   /** Calls `inject` as soon as the store has something to lose, and at the latest after the timeout of a request. */

@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { panicExitCode } from '../../../base/go/panic.ts';
 import { groupBy } from '../../../base/group-by.ts';
 import type { Clock } from '../../../base/ports.ts';
+import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { Run } from '../../../run/run.ts';
@@ -233,9 +234,11 @@ export class Crashes {
   }
 
   /** Resolves to a warning for each crash that `checks` leaves out although no fault has caused it. */
-  async warnings(): Promise<readonly string[]> {
+  async warnings(): Promise<readonly Qualifier[]> {
     const crashes = await this.#withoutFault();
-    return crashes.filter((crash) => this.#isCausedByRemoval(crash)).map(({ name }) => removalPanicWarning(name));
+    return crashes
+      .filter((crash) => this.#isCausedByRemoval(crash))
+      .map(({ name }) => qualifier('removal-panic', removalPanicWarning(name)));
   }
 
   async #unexplained(): Promise<readonly Crash[]> {

@@ -64,7 +64,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     groups,
     recordsPending: true,
     async start() {
-      for (const text of await (await create()).start()) context.qualify('ambiguous-response', text);
+      for (const { code, text } of await (await create()).start()) context.qualify(code, text);
       hasStarted = true;
     },
     async tryWrites(members) {

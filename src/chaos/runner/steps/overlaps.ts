@@ -1,4 +1,5 @@
 /** Notices a fault that has begun so late that another, which it was written to overlap, was already over. Pure. */
+import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 
 /** A step that has injected faults. Its times are on the clock of the run. */
@@ -23,7 +24,7 @@ export class Overlaps {
   }
 
   /** Returns a warning if the faults of this step have missed those of another. Otherwise null. */
-  warningFor({ text, startMs, injectedMs, forMs }: FaultStep): string | null {
+  warningFor({ text, startMs, injectedMs, forMs }: FaultStep): Qualifier | null {
     const since = this.#ended.findLastIndex(({ endMs }) => endMs <= startMs) + 1;
     const missed = this.#ended.slice(since).find((other) => {
       // A heal may take long, which does not make its fault due for longer.
@@ -32,9 +33,10 @@ export class Overlaps {
       return other.endMs < injectedMs && startMs + toleranceMs < dueMs && other.startMs + toleranceMs < writtenEndMs;
     });
     if (missed === undefined) return null;
-    return (
+    return qualifier(
+      'missed-overlap',
       `\`${text}\` began ${durationText(injectedMs - startMs)} late, when \`${missed.text}\` was already over, ` +
-      'so they did not overlap: raise `for` of the earlier fault'
+        'so they did not overlap: raise `for` of the earlier fault',
     );
   }
 }

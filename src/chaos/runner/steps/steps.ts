@@ -348,7 +348,7 @@ export class StepRunner {
 
   #checkOverlaps(step: FaultStep, faults: readonly string[]): void {
     const warning = this.#overlaps.warningFor(step);
-    if (warning !== null) this.#context.qualify('missed-overlap', warning);
+    if (warning !== null) this.#context.qualify(warning.code, warning.text);
     const healed = Promise.all(faults.map((id) => this.#context.faults.healed(id)));
     void healed.then(() => this.#overlaps.ended(step, this.#clock.monotonicMs()));
   }

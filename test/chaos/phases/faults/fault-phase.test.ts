@@ -123,7 +123,8 @@ describe('a search', () => {
   });
 
   it('says why if no trial has counted', async () => {
-    const { summary } = await searched(() => 'no effect');
+    const { summary, qualifiers } = await searched(() => 'no effect');
+    expect(qualifiers.map(({ code }) => code)).toContain('essential-trial');
     expect(summary).toContain('the loss of redis is essential, but does not count (no effect)');
   });
 

@@ -147,7 +147,7 @@ describe('the panic of a real etcd', () => {
     ['a failure if its cluster lists it', [removalPanic], [one, two, three], false],
     ['a failure if no member tells its list', [removalPanic], [], false],
     ['a failure if its last panic is another one', [removalPanic, 'panic: nil map'], [one, two], false],
-  ])('is %s', async (_, lines, voters, isQualifier) => {
+  ])('is %s', async (_, lines, voters, isWarning) => {
     let observation = observationOf([one, two, three]);
     const process = { spec: { name: 'etcd3', endpoint: {} }, state: { type: 'running' }, until: async () => {} };
     const run = {
@@ -160,8 +160,10 @@ describe('the panic of a real etcd', () => {
 
     observation = observationOf(voters);
 
-    expect(await crashes.checks()).toMatchObject(isQualifier ? [] : [{ outcome: 'failed' }]);
-    expect(await crashes.warnings()).toEqual(isQualifier ? [expect.stringMatching(/^etcd3 panicked.*21966/)] : []);
+    expect(await crashes.checks()).toMatchObject(isWarning ? [] : [{ outcome: 'failed' }]);
+    expect(await crashes.warnings()).toMatchObject(
+      isWarning ? [{ code: 'removal-panic', text: expect.stringMatching(/^etcd3 panicked.*21966/) }] : [],
+    );
   });
 });
 

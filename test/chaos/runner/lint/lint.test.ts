@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { formatProblem } from '../../../../src/base/files/problem.ts';
+import { formatProblem, noticeOf, type Problem } from '../../../../src/base/files/problem.ts';
 import { errorsAndWarnings } from '../../../../src/chaos/runner/lint/lint.ts';
 import type { ClusterFlags } from '../../../../src/chaos/runner/options/run-options.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/parse.ts';
@@ -17,15 +17,31 @@ const wait = 'steps: [{ wait: 1s }]';
 const plain = 'cluster: { procfile: Procfile }';
 const twoOfEach = { others: 2, counts: new Map() };
 
-async function lint(text: string, flags: Partial<ClusterFlags> = {}): Promise<readonly string[]> {
+async function problemsOf(text: string, flags: Partial<ClusterFlags> = {}): Promise<readonly Problem[]> {
   const file = join(folder, 'a.yaml');
   const scenario = parseScenario(file, text);
   if (!scenario.ok) throw new Error(scenario.error[0]?.message);
   const all = { etcd: null, members: null, procfile: null, formation: null, ...flags };
-  return (await errorsAndWarnings(scenario.value, file, all)).map((problem) =>
-    formatProblem(problem).replaceAll(`${folder}/`, ''),
-  );
+  return errorsAndWarnings(scenario.value, file, all);
 }
+
+async function lint(...args: Parameters<typeof problemsOf>): Promise<readonly string[]> {
+  return (await problemsOf(...args)).map((problem) => formatProblem(problem).replaceAll(`${folder}/`, ''));
+}
+
+it.each([
+  ['doubtful-step', 'steps: [{ fault: resume etcd1 }, { fault: pause etcd1 }]'],
+  ['unmatched-pattern', `${plain}\nexplore: { only: [dbb] }`],
+  ['ignored-exit-code', 'steps: [{ run: "false; true" }]'],
+  ['background-process', 'steps: [{ run: sleep 1 & }]'],
+  ['empty-check', `probes: { calm: { never: /panic/ } }\n${wait}`],
+  [
+    'unset-variable',
+    `${plain}\nsteps: [{ wait: 1s, expect: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/?$UNSET" } }]`,
+  ],
+])('%s is the code of the warning about %j', async (code, text) => {
+  expect((await problemsOf(text)).map(noticeOf)).toMatchObject([{ code }]);
+});
 
 it.each([
   [`cluster: { procfile: Procfle }\n${wait}`, 'a.yaml:1:22: cluster.procfile: file Procfle does not exist'],

@@ -1,18 +1,21 @@
 import { expect, it } from 'vitest';
+import type { Qualifier } from '../../../../src/base/qualifier.ts';
 import { Overlaps } from '../../../../src/chaos/runner/steps/overlaps.ts';
 
 /** Returns the warning for a kill after a pause that was injected at 10 ms for a second, and ended at `endMs`. */
-function warning(startMs: number, injectedMs: number, endMs = 1_010): string | null {
+function warning(startMs: number, injectedMs: number, endMs = 1_010): Qualifier | null {
   const overlaps = new Overlaps();
   overlaps.ended({ text: 'fault pause a --for 1s', startMs: 0, injectedMs: 10, forMs: 1_000 }, endMs);
   return overlaps.warningFor({ text: 'fault kill b', startMs, injectedMs, forMs: undefined });
 }
 
 it('says that a late fault has missed the one during which its step began', () => {
-  expect(warning(20, 1_520)).toBe(
-    '`fault kill b` began 1.5 s late, when `fault pause a --for 1s` was already over, ' +
+  expect(warning(20, 1_520)).toMatchObject({
+    code: 'missed-overlap',
+    text:
+      '`fault kill b` began 1.5 s late, when `fault pause a --for 1s` was already over, ' +
       'so they did not overlap: raise `for` of the earlier fault',
-  );
+  });
 });
 
 it.each([

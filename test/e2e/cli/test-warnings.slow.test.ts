@@ -1,0 +1,164 @@
+/** Which warnings `test` and `chaos` print, what they advise, and when they end at one. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { Qualifier } from '../../../src/base/qualifier.ts';
+import { builtIn, Run, workplace } from '../supervisor-harness.ts';
+
+const place = workplace();
+const bin = builtIn('').bin;
+const strict = '--fail-on-warnings';
+
+function write(files: Readonly<Record<string, string>>): void {
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(place.cwd, name), text);
+}
+
+const exists = (name: string): boolean => existsSync(join(place.cwd, name));
+
+/** Runs the words of `line`, followed by `more`, and asserts the exit code. `-f -` gets the Procfile. */
+async function clusterctl(code: number, line: string, ...more: readonly string[]): Promise<Run> {
+  const args = [...line.split(' '), ...more];
+  const input = line.includes(' -f -') ? readFileSync(join(place.cwd, 'Procfile'), 'utf8') : '';
+  const run = new Run(builtIn(place.installation.folder), { cwd: place.cwd, args, env: { TMPDIR: place.cwd }, input });
+  onTestFinished(async () => void (await run.endBy('SIGTERM')));
+  expect((await run.ended).code, `${run.stdout}${run.stderr}`).toBe(code);
+  return run;
+}
+
+/** Returns the codes in the JSON of a search, or of the first scenario. */
+function codesIn({ stdout }: Run): readonly string[] {
+  type Listed = { readonly qualifiers?: readonly Qualifier[] };
+  const result: Listed & { readonly scenarios: readonly Listed[] } = JSON.parse(stdout.toString());
+  return (result.qualifiers ?? result.scenarios[0]?.qualifiers ?? []).map(({ code }) => code);
+}
+
+beforeEach(() => write({ Procfile: 'web: exec sleep 1000' }));
+
+describe('a process that changes data outside the state folder', () => {
+  beforeEach(() =>
+    write({
+      Procfile: 'store: mkdir -p kept; echo changed > kept/rows; exec sleep 1000',
+      'clusterctl.yaml': 'processes: { store: { data: kept } }',
+      '.overmind.env': 'COLOUR=green',
+      's.yaml': 'cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ wait: 1ms }]',
+    }),
+  );
+
+  it('does not start under test, although a harmless warning is accepted', async () => {
+    const { stderr } = await clusterctl(3, `test ${strict} --accept-warnings ignored-file touch ran`);
+    expect(stderr).toMatch(/--accept-warnings changes-data\n$/);
+    expect([exists('kept'), exists('ran')]).toEqual([false, false]);
+  });
+
+  it.each(['run', 'explore'])('does not start under chaos %s, whose result has the warning', async (command) => {
+    const run = await clusterctl(3, `chaos ${command} s.yaml ${strict} --json`);
+    expect(codesIn(run)).toEqual(expect.arrayContaining(['ignored-file', 'changes-data']));
+    expect(exists('kept')).toBe(false);
+  });
+
+  it('does not start in a search of a piped Procfile, which gets a hint', async () => {
+    const run = await clusterctl(3, `chaos explore -f - ${strict} --json`);
+    expect(codesIn(run)).toEqual(expect.arrayContaining(['incomplete-scenario', 'changes-data']));
+  });
+
+  it.each([`test ${strict} --accept-warnings stack true`, `chaos run s.yaml ${strict} --accept-warnings stack`])(
+    'runs under %s, with a hint',
+    async (line) => {
+      const { stderr } = await clusterctl(0, line);
+      expect(stderr.match(/hint: stack also accepts \S+/g)).toEqual(['hint: stack also accepts changes-data,']);
+      expect(exists('kept')).toBe(true);
+    },
+  );
+});
+
+describe('a command within a test', () => {
+  it('adds the warnings about its fault to the list, and prints any other as a hint', async () => {
+    write({ Procfile: 'web: MODE=a exec sleep 1000' });
+    const faults = ['throttle web 0.5 --for 100ms', 'restart web --env MODE=b'].map((words) => `${bin} fault ${words}`);
+    const { stderr } = await clusterctl(3, `test ${strict}`, [...faults, `${bin} version --tls`].join(' && '));
+
+    expect(stderr.match(/warning: .{15}/g)).toEqual(['warning: 0.5 is taken as', 'warning: --env MODE has ']);
+    expect(stderr).toContain('hint: --tls has no effect on version');
+    expect(stderr).toMatch(/--accept-warnings bare-share,partial-fault\n$/);
+  });
+
+  it('does not go on if its warning ends the test', async () => {
+    // With an unknown format, etcdctl would print an error and connect to nothing.
+    const { stderr } = await clusterctl(
+      3,
+      `test ${strict}`,
+      `trap '' TERM; ${bin} etcdctl get a -w unknown 2> printed`,
+    );
+    expect(stderr).toContain('remove the cause of default-endpoint,');
+    expect(readFileSync(join(place.cwd, 'printed'), 'utf8')).not.toContain('unknown');
+  });
+});
+
+it('an unused flag is a warning outside a test, and a hint in the list of a test', async () => {
+  write({ '.goreman': 'args: [a]', 's.yaml': 'cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ wait: 1ms }]' });
+  expect((await clusterctl(0, 'check --tls')).stderr.match(/warning: /g)).toHaveLength(2);
+  expect((await clusterctl(0, `test ${strict} --tui true`)).stderr.match(/\b(?:warning|hint):/g)).toEqual([
+    'hint:',
+    'hint:',
+  ]);
+  expect(codesIn(await clusterctl(0, `chaos run s.yaml ${strict} --tls --json`))).toEqual(['ignored-flag']);
+});
+
+it('a report that cannot be written is the hint incomplete-evidence, and an empty data folder a warning', async () => {
+  write({
+    'clusterctl.yaml': 'processes: { web: { data: $CLUSTERCTL_STATE_DIR/web } }',
+    's.yaml': 'cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ wait: 1ms }]',
+  });
+  mkdirSync(join(place.cwd, 'junit.xml'));
+  const run = await clusterctl(0, 'chaos run s.yaml --junit junit.xml --json');
+  expect(run.stderr).toContain('hint: cannot write the JUnit report');
+  expect(codesIn(run)).toEqual(['unused-folder']);
+});
+
+it('the reply to a fault has the code of its note', async () => {
+  const { stdout } = await clusterctl(0, 'test --members 1', `${bin} fault pause etcd1 --json`);
+  expect(JSON.parse(stdout.toString())).toMatchObject({
+    note: expect.stringContaining('real etcd'),
+    qualifiers: [{ code: 'recovery' }],
+  });
+});
+
+it('--members beside a Procfile names -f, in test and in start', async () => {
+  const hint = /hint: --members starts only a cluster, so Procfile is not used: add -f Procfile/g;
+  expect((await clusterctl(0, `test ${strict} --members 1 true`)).stderr.match(hint)).toHaveLength(1);
+  expect((await clusterctl(0, 'test --members 1 -f Procfile true')).stderr).not.toContain('-f Procfile');
+  // The snapshot is missing, so nothing starts.
+  expect((await clusterctl(1, 'start --members 1 --snapshot none --detach')).stderr.match(hint)).toHaveLength(1);
+});
+
+describe('a search', () => {
+  const web = (before: string) => ({
+    Procfile: `web: ${before} node -e "require('http').createServer((_, r) => r.end()).listen(process.env.PORT, '127.0.0.1')"`,
+    'clusterctl.yaml': 'processes: { web: { ready: { http: / } } }',
+    's.yaml': `cluster: { procfile: Procfile }
+load: false
+settle: 0s
+probes: { up: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", outage: 1m } }
+explore: { only: [restart web] }
+steps: [{ run: "false" }]`,
+  });
+
+  it('says in a hint, which failOnWarnings lets pass, that it ignores the steps', async () => {
+    write(web(''));
+    const run = await clusterctl(
+      3,
+      `chaos explore s.yaml --for 1ms --jobs 1 ${strict} --accept-warnings out-of-reach --json`,
+    );
+    expect(run.stderr).toContain('hint: the steps of s.yaml are ignored');
+    // Only the time is lacking.
+    expect(JSON.parse(run.stdout.toString()).summary).not.toContain('failOnWarnings');
+    expect(codesIn(run)).toEqual(expect.arrayContaining(['ignored-steps', 'out-of-reach']));
+  });
+
+  it('ends after its first run if the trials would change files', async () => {
+    write(web('echo row >> orders.db;'));
+    const run = await clusterctl(3, `chaos explore s.yaml ${strict} --json`);
+    expect(codesIn(run)).toContain('trials-change-data');
+    expect(readFileSync(join(place.cwd, 'orders.db'), 'utf8')).toBe('row\n');
+  });
+});
