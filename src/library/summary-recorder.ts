@@ -1,5 +1,6 @@
 /** Collects the events and the output for a summary in the process of the run, which sees them before the log history. */
 
+import { setMaxListeners } from 'node:events';
 import { lastChars } from '../base/shortened.ts';
 import { textLines } from '../chaos/runner/logs/log-tail.ts';
 import type { Run } from '../run/run.ts';
@@ -40,6 +41,7 @@ export class SummaryRecorder {
 
   constructor(run: Run) {
     this.#run = run;
+    setMaxListeners(0, this.#listening.signal); // one for each process
     run.listen((name, block) => this.#onOutput(name, block), this.#listening.signal);
     run.onExit((process, exit) => this.#onExit(process, exit));
   }

@@ -62,8 +62,8 @@ def pytest_configure(config: pytest.Config) -> None:
 class _QualifierSummary:
     """Repeats the warnings and hints of the tests at the end, because pytest hides the output of a test that passes.
 
-    The lines travel on the report of a teardown, also under pytest-xdist. Captured output would lack those that `capsys`
-    or a subtest has taken.
+    The lines travel on the report of a teardown, also under pytest-xdist. Captured output would lack those that
+    `capsys` or a subtest has taken.
     """
 
     def __init__(self) -> None:

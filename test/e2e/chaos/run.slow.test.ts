@@ -313,7 +313,7 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     const file = write('quick.yaml', 'cluster: { members: 1 }\nload: false\nsteps: [{ run: "true" }]');
     const run = chaos('run', file, '--junit', 'taken.xml');
     expect((await run.ended).code).toBe(0);
-    expect(run.stderr).toBe('clusterctl: warning: cannot write the JUnit report taken.xml: is a directory\n');
+    expect(run.stderr).toBe('clusterctl: hint: cannot write the JUnit report taken.xml: is a directory\n');
   });
 
   it('has the results of the scenarios that were done when it is interrupted, and the crash that it has seen', async () => {

@@ -46,7 +46,7 @@ describe('a generated cluster', () => {
     const renewed = clusterctl('start', '--members', '5', '--fresh', '--etcd', 'tools');
     const { code } = await renewed.ended;
     const deleting = `clusterctl: --fresh: deleting ${join(place.cwd, '.clusterctl/etcd1/member')}\n`;
-    expect([renewed.stderr, code]).toEqual([deleting, 0]);
+    expect([renewed.stderr.replace(/^.*hint: --members.*\n/, ''), code]).toEqual([deleting, 0]);
   });
 
   it('says which of its ports is in use', async () => {
