@@ -129,7 +129,7 @@ async function runEngine(search: Search): Promise<Exploration> {
     request.policy,
   );
   // Every other warning was printed when it arose.
-  for (const item of engine.phaseQualifiers()) if (item.level === 'warning') request.warn(noticeText(item));
+  for (const item of engine.phaseQualifiers()) if (item.level === 'warning') search.lab.qualify(item);
   const unused = unusedServices(request.subject.scenario, topology).map((name) =>
     qualifier('caveat', `unchecked: ${name}, because no connection to it was seen`),
   );

@@ -5,6 +5,7 @@ import {
   parseAcceptedCode,
   preventsPass,
   type Qualifier,
+  type QualifierCode,
   qualifier,
   qualifierLine,
   qualifiersOf,

@@ -53,7 +53,8 @@ export function resultFieldsOf(searched: Searched): ResultFields {
 
   const trials = trialsOf(drivers);
   const open = openWorkOf(trials, findings.length > 0);
-  const advice = stops.length === 0 ? timeAdviceOf(drivers, deadline, open) : {};
+  const isStopped = known.some(({ code }) => code === 'search-stopped');
+  const advice = isStopped ? {} : timeAdviceOf(drivers, deadline, open);
   const qualifiers = [...known, ...blockersOf(open, advice)];
   const progress = { drivers, shard, noteCount: notes.length, sequences, open, advice, qualifiers: known, policy };
   return {

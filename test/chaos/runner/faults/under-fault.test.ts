@@ -153,6 +153,9 @@ it.each([
 ])('with two clusters, the load of the first and %j gets %j', (faults, text) => {
   const processes = ['a', 'b'].map((name, at) => facts(at, { name, member: member(at, { clusterId: name }) }));
   const now = { atMs: 0, startedMs: 0, processes, links: [], faults: [], events: [], messages: [] };
-  const warning = uncheckedCluster(faults.flatMap((words) => recordsOf(words)), now);
+  const warning = uncheckedCluster(
+    faults.flatMap((words) => recordsOf(words)),
+    now,
+  );
   expect([warning?.code, warning?.text.split(':')[0]]).toEqual([text && 'unchecked-cluster', text]);
 });
