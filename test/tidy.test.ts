@@ -565,7 +565,7 @@ describe('the source tree', () => {
   });
 
   it('has a search engine that imports no phase, and phases that do not import each other', () => {
-    const phaseOf = (file: string) => /^src\/chaos\/phases\/(\w+)\//.exec(file)?.[1];
+    const phaseOf = (file: string) => /^src\/chaos\/phases\/([\w-]+)\//.exec(file)?.[1];
     const importsOtherPhase = (file: string) =>
       neededBy(file).some((target) => ![undefined, phaseOf(file)].includes(phaseOf(target)));
     expect(sources.filter((file) => /^src\/chaos\/\w+\//.test(file) && importsOtherPhase(file))).toEqual([]);

@@ -1,5 +1,6 @@
 /** Runs `chaos explore` from its first run to the result: learns the application, chooses the phases, and starts the engine. */
 
+import { join } from 'node:path';
 import type { Complaint } from '../base/files/checked-yaml.ts';
 import { qualifier, qualifiersOf, underPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
@@ -12,16 +13,17 @@ import { callKind } from './phases/calls/kind.ts';
 import { faultKind } from './phases/faults/kind.ts';
 import { powerKind } from './phases/power/kind.ts';
 import { raceKind } from './phases/races/kind.ts';
+import { stalePrimaryKind } from './phases/stale-primary/kind.ts';
 import { comparisonLines } from './result/write-comparison.ts';
 import { Deadline } from './search/deadline.ts';
 import { type EngineListener, SearchEngine } from './search/engine.ts';
 import type { Ran } from './search/lab.ts';
 import { breaksGuarantee, learn, protectData, runInTurn } from './search/learn.ts';
-import type { Phase } from './search/phase.ts';
+import type { Failure, Phase } from './search/phase.ts';
 import { ProcessLab } from './search/process-lab.ts';
 import { gapsOf, reachBlockers, reachOf, sharedServers, unusedServices } from './search/reach.ts';
 import { detailLines, updateLines } from './search/report.ts';
-import { type Exploration, learnedText, qualifierFields } from './search/result.ts';
+import { type Exploration, learnedText, notesFolder, qualifierFields } from './search/result.ts';
 import { SavedFindings } from './search/saved-findings.ts';
 import type { PhaseKind, Search, SearchRequest } from './search/search.ts';
 import { TrialSelection, triesOnlyCalls } from './search/selection.ts';
@@ -33,7 +35,7 @@ import { testsOnlyRaft } from './tested-clusters.ts';
 import { groupsOf } from './topology.ts';
 
 /** Among equals, the first has the first job. */
-const kinds: readonly PhaseKind[] = [raceKind, callKind, powerKind, faultKind];
+const kinds: readonly PhaseKind[] = [raceKind, callKind, powerKind, stalePrimaryKind, faultKind];
 
 /** The error has the problems in the key `explore`, which only a first run reveals. */
 export async function runSearch(request: SearchRequest): Promise<Result<Redacted<Exploration>, readonly Complaint[]>> {
@@ -152,6 +154,9 @@ function listenerOf(
   saved: SavedFindings,
 ): EngineListener {
   const { scenario } = request.subject;
+  const savedNotes = new SavedFindings(join(request.out, notesFolder), lab.subject);
+  const savedLike = (failure: Failure, { wording }: Phase) =>
+    wording.explain(failure).folder === notesFolder ? savedNotes : saved;
   return {
     note,
     planned() {
@@ -176,7 +181,7 @@ function listenerOf(
         subject: lab.subject,
         baseline,
         previous,
-        knownFile: saved.fileOf(failure, phase),
+        knownFile: savedLike(failure, phase).fileOf(failure, phase),
       }),
     sighted(draft, failure, { type, wording }) {
       const faults = wording.faultsOf?.(failure) ?? wording.describe(failure.trial).faults;
@@ -200,7 +205,7 @@ function listenerOf(
       removeScenario(finding);
       if (!finding.isKnown) note(`removed ${finding.file}: ${reason}`);
     },
-    recall: (failure, phase, replay) => saved.replay(failure, phase, replay),
+    recall: (failure, phase, replay) => savedLike(failure, phase).replay(failure, phase, replay),
   };
 }
 

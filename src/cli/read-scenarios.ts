@@ -12,6 +12,7 @@ import { errorsAndWarnings } from '../chaos/runner/lint/lint.ts';
 import type { ClusterFlags } from '../chaos/runner/options/run-options.ts';
 import type { Step } from '../chaos/scenario/scenario.ts';
 import { readScenarioFile, type ScenarioFile } from '../chaos/scenario-file.ts';
+import { notesFolder } from '../chaos/search/result.ts';
 import { bareShareWarning } from '../faults/planning/bare-share.ts';
 import { reportAll } from '../run/report.ts';
 import { complain } from './complain.ts';
@@ -29,6 +30,12 @@ export function scenarioFilesAt(path: string): readonly string[] {
   const names = tryOr(() => readdirSync(path), []).filter((name) => /^(?!\.|clusterctl\.).*\.ya?ml$/.test(name));
   names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   return names.length === 0 ? [path] : names.map((name) => join(path, name));
+}
+
+/** Whether a search has written only notes into this folder. */
+export function hasOnlyNotes(path: string): boolean {
+  const hasScenarios = (folder: string) => scenarioFilesAt(folder)[0] !== folder;
+  return !hasScenarios(path) && hasScenarios(join(path, notesFolder));
 }
 
 /** Reads all scenarios, or says what is wrong with them. The error has the problems of each file. */

@@ -33,7 +33,7 @@ export interface FailureStory {
   readonly title: string;
   /** The contradicting operations on a time axis, with the events of members between them. Empty if there are none. */
   readonly operations: readonly string[];
-  /** What else was observed: of the members if there are no operations, and of disks that explain the failure. */
+  /** What else was observed: of the members if there are no operations, of read-only connections, and of disks. */
   readonly observed: readonly string[];
   /** A line for each further check or step that has failed. */
   readonly others: readonly string[];
@@ -64,13 +64,16 @@ export function failureStory(result: ScenarioResult, check?: string): FailureSto
       ?.witness ?? [];
   const operations = witness.length === 0 ? [] : operationLines(witness, result);
   const members = cause.witness.length === 0 ? memberLines(result, when) : [];
+  const aftermaths = (result.faults ?? []).flatMap(({ command, aftermath }) =>
+    aftermath === undefined ? [] : `observed: at the end of ${command}, ${aftermath.summary}`,
+  );
   const room = Math.max(1, Math.min(diskLinesMax, evidenceLinesMax - operations.length - members.length));
 
   const others = failed.filter((other) => other !== cause).map(otherLine);
   return {
     title: `${subjectOf(cause)} has failed`,
     operations,
-    observed: [...members, ...firstLines(diskLines(result, when), room)],
+    observed: [...members, ...aftermaths.slice(-1), ...firstLines(diskLines(result, when), room)],
     others: firstLines(others, othersMax),
   };
 }

@@ -6,7 +6,7 @@ import type { Scenario, Step } from './scenario.ts';
 const beyondMs = 3_000;
 const holdMaxMs = 60_000;
 /** No write succeeds during `stale-primary`, and its harm shows after the heal. So it is kept only until clients have connected again. */
-const staleWindowMs = 3_000;
+export const staleWindowMs = 3_000;
 /** Most clients try to connect again within the first of these times. */
 const settleMinMs = 5_000;
 const settleMaxMs = 30_000;

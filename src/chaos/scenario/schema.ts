@@ -504,7 +504,7 @@ const exploreSchema = z
       races: z.boolean({ error: 'expected true or false' }).describe('Also overlap two executions of the actions'),
       failOnNotes: z
         .boolean({ error: flagError })
-        .describe('Fails on a power failure that does harm only in the first start, or only with --strict'),
+        .describe('Fails on a note: a managed failover, or a power failure in the first start or with --strict'),
       hold: duration('How long each fault lasts (default: longer than all limits, and at least 6s)').refine(
         (value) => durationMs(value) >= 100 && durationMs(value) <= 3_600_000,
         { error: 'expected a duration from 100ms to 1h' },

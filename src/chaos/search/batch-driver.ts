@@ -238,7 +238,7 @@ export class BatchDriver implements Driver {
       unrun: (entry) => ledger.putBack([entry]),
       passed: (entry) => ledger.settle(entry, { ...seen, outcome: 'passed', detail: '' }),
       failed: (entry) => ledger.settle(entry, { ...seen, outcome: 'failed' }),
-      retry: (entry) => ledger.retry(entry, { ...seen, outcome: 'inconclusive' }),
+      retry: (entry) => ledger.retry(entry, { ...seen, outcome: phase.isLenient ? 'not-tried' : 'inconclusive' }),
       'too-short': (entry) => ledger.settle(entry, { ...seen, outcome: 'not-tried' }),
       missed: (entry) => ledger.settle(entry, missed),
       'retry-miss': (entry) => ledger.retry(entry, missed),

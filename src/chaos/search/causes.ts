@@ -17,7 +17,9 @@ export interface Cause {
   /** Another sighting that came during the repetitions. It is repeated too if it may make a more reliable scenario. */
   rival?: Sighting | undefined;
   /** The finding whose repetitions have ended. */
-  reported?: FindingRecord;
+  reported?: FindingRecord | undefined;
+  /** For a crash with an error: the causes of the same crash that may be only notes. */
+  readonly lenient: Set<Cause>;
 }
 
 type Failed = Pick<Failure, 'symptom' | 'trial'>;
@@ -37,7 +39,11 @@ export class Causes {
   readonly #byPhase = new Map<Phase | null, Map<string, Cause>>();
 
   of(failed: Failed, phase: Phase): Cause {
-    return this.#withKey(causeKeysOf(failed, phase)[0], failed, phase);
+    const [key, ...general] = causeKeysOf(failed, phase);
+    const cause = this.#withKey(key, failed, phase);
+    if (failed.symptom.error !== undefined)
+      for (const other of general) this.#withKey(other, failed, phase).lenient.add(cause);
+    return cause;
   }
 
   /** Returns the reported finding with the same cause. One with a more general cause is preferred if it has repeated. */
@@ -49,7 +55,7 @@ export class Causes {
   #withKey(key: string, { symptom }: Failed, phase: Phase): Cause {
     const owner = symptom.error === undefined ? phase : null;
     const byKey = this.#byPhase.get(owner) ?? new Map<string, Cause>();
-    const cause = byKey.get(key) ?? {};
+    const cause = byKey.get(key) ?? { lenient: new Set() };
     this.#byPhase.set(owner, byKey.set(key, cause));
     return cause;
   }

@@ -268,7 +268,7 @@ export class SearchEngine {
     const ran = await this.#options.lab.run(...args);
     if (ran === null) return null;
     for (const { phase } of this.#drivers) phase.observe?.(ran);
-    this.#weaken(ran);
+    if (!args[0].isLenient) this.#weaken(ran);
     this.#totals = addRun(this.#totals, ran.result);
     const known = this.topology;
     this.topology = withLaterRun(known, ran.result.topology ?? known);

@@ -9,7 +9,7 @@ import type { Symptom } from './symptom.ts';
 export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string) => string): Finding {
   const { trial, symptom, ran, runs, failures, isRepeated } = failure;
   const { check, detail, writes, race } = symptom;
-  const { name, ...text } = phase.wording.explain(failure);
+  const { name, folder: _, ...text } = phase.wording.explain(failure);
   return {
     ...text,
     outcome: isRepeated || !mayBeSlowness(symptom) ? 'failed' : 'inconclusive',

@@ -154,7 +154,7 @@ export class Findings {
   #withdrawDraft(cause: Cause, known?: FindingRecord): void {
     const { draft } = cause;
     cause.draft = undefined;
-    const reason = known ? `it has the same cause as ${known.finding.file}` : 'the same work fails without faults';
+    const reason = known ? duplicateText(known) : 'the same work fails without faults';
     if (draft !== undefined) this.#list.withdraw(draft, reason, known);
   }
 
@@ -257,7 +257,17 @@ export class Findings {
     if (draft === undefined && this.#list.hasEnough) return known;
     const record = draft ? this.#list.finish(draft, failure, phase) : this.#list.addFinal(failure, phase);
     this.#causeOf(failure).reported = record;
+    if (failure.isRepeated) this.#withdrawNotes(this.#causeOf(failure), record);
     return record;
+  }
+
+  /** A crash that was first seen as a note belongs to the finding with the same error. */
+  #withdrawNotes({ lenient }: Cause, successor: FindingRecord): void {
+    for (const cause of lenient) {
+      if (cause.reported === undefined || cause.reported === successor) continue;
+      this.#list.withdraw(cause.reported, duplicateText(successor), successor);
+      cause.reported = successor;
+    }
   }
 
   #causeOf(failed: Sighting | Failure): Cause {
@@ -267,6 +277,10 @@ export class Findings {
   #reportedLike(failed: Sighting | Failure): FindingRecord | undefined {
     return this.#options.causes.reportedLike(failed, this.#options.phase);
   }
+}
+
+function duplicateText({ finding }: FindingRecord): string {
+  return `it has the same cause as ${finding.file}`;
 }
 
 /** A trial with two findings keeps the verdict of the worse one, or of the first. */

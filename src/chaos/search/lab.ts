@@ -38,6 +38,8 @@ export interface Script {
   readonly expect?: Readonly<Record<string, string>>;
   /** Replaces the consistency that a workload is judged by. */
   readonly consistency?: Consistency | undefined;
+  /** Its failure is only a note. So its warnings do not count, unless they are harmful, and it weakens no consistency. */
+  readonly isLenient?: true;
   /** Replaces the seed of the search. */
   readonly seed?: number;
   /** Used unless the file has `settle`. */

@@ -48,13 +48,13 @@ export class TrialLedger {
     return this.#entries.filter(({ state }) => state === 'waiting').sort((a, b) => hasPassed(a) - hasPassed(b));
   }
 
-  /** A phase that names no essential trial still needs one trial of any kind. */
+  /** A phase that names no essential trial still needs one trial of any kind, unless it is lenient. */
   get essentials(): readonly Essential[] {
     const planned = this.#entries.filter(({ exclusion }) => exclusion === undefined);
     const named = [...groupBy(planned, ({ essential }) => essential)].flatMap(([name, entries]) =>
       name === undefined ? [] : { name, entries },
     );
-    return named.length > 0 || planned.length === 0
+    return named.length > 0 || planned.length === 0 || this.#phase.isLenient
       ? named
       : [{ name: `a trial of ${this.#phase.wording.name}`, entries: planned }];
   }

@@ -79,6 +79,8 @@ export interface Sighting<Move = unknown> extends Pick<Failure<Move>, 'trial' | 
 export interface FailureText extends Pick<Finding, 'title' | 'hint' | 'takesBackData' | 'isNote'> {
   /** The start of the name of its scenario file. */
   readonly name: string;
+  /** The folder of that file, within the folder for found scenarios. */
+  readonly folder?: string;
 }
 
 /** The work of a failed trial without its faults. If that fails too, `problem` replaces the finding. */
@@ -141,6 +143,8 @@ export interface Limits {
 
 /** The members of a phase itself plan its trials. */
 interface CommonPhase<Move> {
+  /** A pass requires none of its trials, and a trial without a verdict counts as not tried. */
+  readonly isLenient?: true;
   readonly shrinking: Shrinking<Move>;
   readonly wording: Wording<Move>;
   /** Is called with each run of the search, also those of other phases. */

@@ -234,10 +234,18 @@ export class ProcessLab implements Lab {
       ...unwrittenFlags(this.subject),
     ];
     // The run masks the passwords in its scenario, unless it is stopped before it has read the file.
-    return this.#play(flags, file, signal).finally(() => writeFileSync(file, withoutPasswords(text)));
+    const take = (item: Qualifier) => {
+      if (!script.isLenient || rowOf(item.code).isHarmful) this.#qualifyTrial(item, file);
+    };
+    return this.#play(flags, file, signal, take).finally(() => writeFileSync(file, withoutPasswords(text)));
   }
 
-  async #play(flags: readonly string[], file: string, interrupted: AbortSignal): Promise<ScenarioResult | null> {
+  async #play(
+    flags: readonly string[],
+    file: string,
+    interrupted: AbortSignal,
+    take: (item: Qualifier) => void,
+  ): Promise<ScenarioResult | null> {
     const handover = pipeHandover();
     // In our process group, a run would get Ctrl-C twice, and take that for an order to exit without cleaning up.
     const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...flags, '--', file]), {
@@ -249,7 +257,7 @@ export class ProcessLab implements Lab {
     interrupted.addEventListener('abort', stop);
     const [output, errors] = await Promise.all([
       readAll(child.stdout),
-      this.#relayQualifiers(child.stderr, file),
+      relayQualifiers(child.stderr, take),
       once(child, 'close'),
     ]).finally(() => interrupted.removeEventListener('abort', stop));
     const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
@@ -259,21 +267,21 @@ export class ProcessLab implements Lab {
     );
   }
 
-  /** Takes the qualifiers of a run while the run still waits, as for a port. Resolves to the rest of its errors. */
-  async #relayQualifiers(errors: Readable, file: string): Promise<string> {
-    const lines: string[] = [];
-    for await (const line of createInterface({ input: errors })) {
-      const item = parseQualifierRecord(line);
-      if (item === null) lines.push(line);
-      else this.#qualifyTrial(item, file);
-    }
-    return lines.join('\n');
-  }
-
   #qualifyTrial(item: Qualifier, file: string): void {
     const ofSearch = trialQualifier(item, file);
     if (ofSearch !== null) this.qualify(ofSearch);
   }
+}
+
+/** Takes the qualifiers of a run while the run still waits, as for a port. Resolves to the rest of its errors. */
+async function relayQualifiers(errors: Readable, take: (item: Qualifier) => void): Promise<string> {
+  const lines: string[] = [];
+  for await (const line of createInterface({ input: errors })) {
+    const item = parseQualifierRecord(line);
+    if (item === null) lines.push(line);
+    else take(item);
+  }
+  return lines.join('\n');
 }
 
 function withFailures(result: ScenarioResult, failures: readonly ScenarioResult[]): ScenarioResult {

@@ -193,10 +193,10 @@ export function failureLines({ findings }: Pick<Exploration, 'findings'>): reado
 
 /** Returns the last lines of a search: what was found, what is open, and what to do next. */
 export function closingLines(
-  result: Pick<Exploration, 'actions' | 'trials' | 'findings' | 'questions'>,
+  result: Pick<Exploration, 'actions' | 'trials' | 'findings' | 'notes' | 'questions'>,
   format = answersLine,
 ): readonly string[] {
-  const { findings, questions = [] } = result;
+  const { findings, notes = [], questions = [] } = result;
   const filesWith = (outcome: Finding['outcome']): string =>
     findings.flatMap((finding) => (finding.outcome === outcome ? shellWord(finding.file) : [])).join(' ');
   const [failed, unconfirmed] = [filesWith('failed'), filesWith('inconclusive')];
@@ -208,6 +208,7 @@ export function closingLines(
       `${labelOf(finding)}: ${finding.title}  ${finding.file}`,
       ...otherTrialsLines(finding),
     ]),
+    ...notes.map(({ title, file }) => `note: ${title}  ${file}`),
     ...questions.map((question) => questionText(question, format)),
     ...(failed === '' ? [] : [`next: fix the application until this passes: clusterctl chaos run ${failed}`]),
     ...(unconfirmed === '' ? [] : [`next: see whether this fails again: clusterctl chaos run ${unconfirmed}`]),

@@ -113,6 +113,9 @@ export interface TrialResult {
   readonly finding: string | null;
 }
 
+/** Where the scenarios of some notes go, within the folder for found scenarios. `chaos run` of that folder skips them. */
+export const notesFolder = 'notes';
+
 export const trialMarks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
 
 /** Returns the list together with the released fields that are made from it. */

@@ -40,16 +40,21 @@ export function writeFinding(
   phase: Phase,
   { subject, redactor, out, baseline, knownFile: sameFile, previous }: FindingOptions,
 ): Redacted<Finding> {
-  const knownFile = sameFile ?? (previous?.isKnown ? previous.file : undefined);
+  const folder = join(out, phase.wording.explain(failure).folder ?? '');
+  // Repetitions can show that a note needs no fault, which makes it a finding.
+  const kept =
+    previous !== undefined && dirname(previous.file) === dirname(join(folder, 'file')) ? previous : undefined;
+  if (previous !== undefined && kept === undefined) removeScenario(previous);
+  const knownFile = sameFile ?? (kept?.isKnown ? kept.file : undefined);
   const { writes } = failure.symptom;
   const finding = redactor.redact({
-    ...findingOf(failure, phase, (name) => knownFile ?? previous?.file ?? freeScenarioPath(out, name)),
+    ...findingOf(failure, phase, (name) => knownFile ?? kept?.file ?? freeScenarioPath(folder, name)),
     ...(knownFile !== undefined && { isKnown: true as const }),
     ...explain(failure, baseline),
     ...(subject.isFromFlags && writes && { accept: answersFlags(writes.answers) }),
   });
   if (knownFile !== undefined) {
-    if (previous !== undefined) removeScenario(previous);
+    if (kept !== undefined) removeScenario(kept);
     return finding;
   }
 
@@ -60,9 +65,9 @@ export function writeFinding(
     ...headingOf(finding, subject, causeLine(failure, phase)),
   };
   // A full disk or a kill must not destroy the last form.
-  const file = previous === undefined ? finding.file : `${finding.file}.${process.pid}.new`;
+  const file = kept === undefined ? finding.file : `${finding.file}.${process.pid}.new`;
   writeDerivedScenario(file, scenarioText(subject, additions), subject);
-  if (previous !== undefined) renameSync(file, finding.file);
+  if (kept !== undefined) renameSync(file, finding.file);
   return finding;
 }
 

@@ -22,7 +22,7 @@ write(() => server.listen(process.env.PORT));`;
 const probes = 'probes: { order: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", outage: 6s } }';
 const fault = 'stale-primary --link web=cache';
 
-async function run(context: TestContext, scenario: string, code: number, env = {}): Promise<ScenarioResult> {
+async function projectOf(context: TestContext, scenario: string, env = {}) {
   const [cachePort, webPort] = await freePorts(2);
   const files = {
     Procfile: "cache: redis-server --bind 127.0.0.1 --port $PORT --save ''\nweb: node web.cjs\n",
@@ -30,7 +30,11 @@ async function run(context: TestContext, scenario: string, code: number, env = {
     'web.cjs': web,
     's.yaml': `cluster: { procfile: Procfile }\n${scenario}`,
   };
-  const started = chaosProject(context, files, env).start('run s.yaml --json');
+  return chaosProject(context, files, env);
+}
+
+async function run(context: TestContext, scenario: string, code: number, env = {}): Promise<ScenarioResult> {
+  const started = (await projectOf(context, scenario, env)).start('run s.yaml --json');
   expect((await started.ended).code, `${started.stdout}${started.stderr}`).toBe(code);
   return JSON.parse(String(started.stdout)).scenarios[0];
 }
@@ -51,6 +55,16 @@ describe.skipIf(programOnPath('redis-server') === null)('stale-primary (needs re
   it('is inconclusive if the client does not connect again', async (context) => {
     const { steps } = await run(context, `settle: 0s\nsteps: [{ fault: ${fault}, for: 300ms }]`, 3);
     expect(steps[0]?.detail).toContain('no connection was made read-only: the application has not connected again');
+  });
+
+  it('is a note of a search, which `chaos run found` skips', { timeout: 180_000 }, async (context) => {
+    const scenario = `${probes.replace('6s', '1s')}\nexplore: { only: [stale-primary] }`;
+    const { chaos, read } = await projectOf(context, scenario);
+    expect(await chaos('explore s.yaml --for 2m --jobs 1 --fail-on-warnings', 0)).toMatch(
+      /note: order stays down after cache fails over.*a write got: READONLY.*a lifetime below 1s/s,
+    );
+    expect(read('found/notes/stale-primary-cache-1.yaml')).toContain(`{ fault: ${fault}, for: 3s }`);
+    expect(await chaos('run found', 0)).toContain('found has only notes');
   });
 
   it('a fair scenario without faults reports the protocol of the link, and its writes', async (context) => {
