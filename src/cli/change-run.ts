@@ -6,7 +6,7 @@ import { parseFormation } from '../supervisor/formation.ts';
 import { failed, misused, quoteOutput } from './complain.ts';
 import { askTarget, type ControlTarget, findSupervisor, type TargetValues } from './control-target.ts';
 import { exitCode } from './exit-codes.ts';
-import { switchFlag, type Values } from './flags.ts';
+import { described, switchFlag, type Values } from './flags.ts';
 import { type OutputValues, printResult } from './output.ts';
 import { deadlineFlags } from './shared-flags.ts';
 import { warn } from './warn.ts';
@@ -24,7 +24,7 @@ export const defaultWatchMs = 5_000;
 export const restartFlags = {
   rolling: switchFlag('Restart one process after the other'),
   tty: switchFlag('Restart the process with a terminal'),
-  ...deadlineFlags,
+  ...described(deadlineFlags, { deadline: 'Exit with 124 if not ready again after this time' }),
 };
 
 /**

@@ -74,6 +74,15 @@ export function grouped<F extends Flags>(group: (typeof flagGroups)[number], fla
   return withFields(flags, { group });
 }
 
+/** Returns these shared flags, each with the summary that is true for one command. */
+export function described<F extends Flags, Name extends keyof F>(
+  flags: F,
+  summaries: Readonly<Record<Name, string>>,
+): Pick<F, Name> {
+  const entries = Object.entries<string>(summaries).map(([name, summary]) => [name, { ...flags[name], summary }]);
+  return Object.fromEntries(entries);
+}
+
 /** Returns the same flag, with a placeholder that says what its value is. */
 export function taking<T>(valueName: string, flag: Flag<T>): Flag<T> {
   return { ...flag, valueName };

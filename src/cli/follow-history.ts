@@ -4,7 +4,7 @@ import { historyNames } from '../supervisor/history/files.ts';
 import { type HistoryLine, type LineValues, MergedHistory, showLines, wantedLines } from './merged-history.ts';
 
 /** How many earlier lines are shown, unless --lines or --since ask for more. */
-const linesBefore = 10;
+export const linesBefore = 10;
 
 /**
  * Prints the last lines of the run, and resolves to a function that prints what has come since its last call. Without names, that is what

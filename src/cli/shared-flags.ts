@@ -9,6 +9,7 @@ import { membersMax, parseFormation } from '../supervisor/formation.ts';
 import { files, folders, oneOf } from './completion/wanted.ts';
 import {
   choiceFlag,
+  described,
   durationFlag,
   durationMs,
   type Flag,
@@ -92,14 +93,14 @@ export const processFlags = {
     ),
   }),
   ...grouped('Project', {
-    'state-dir': textFlag('Data and logs of the run (default .clusterctl)', folders),
+    'state-dir': textFlag('Folder for the data of the run (default .clusterctl)', folders),
   }),
   ...grouped('Stopping', {
     grace: { ...durationFlag('Time from the stop signal to SIGKILL (default 10s)'), aliases: ['t', 'timeout'] },
     'stop-signal': taking(
       'SIGNAL',
       valueFlag(
-        'Signal that stops processes (default same)',
+        'Stop signal (default same: the one that clusterctl gets)',
         parseStopSignal,
         oneOf('TERM', 'INT', 'HUP', 'QUIT', 'same'),
       ),
@@ -116,8 +117,10 @@ export const scenarioFlags = {
   etcd: processFlags.etcd,
   'etcd-version': processFlags['etcd-version'],
   ...recoveryFlags,
-  members: projectFlags.members,
-  procfile: { ...projectFlags.procfile, summary: 'Run the processes of this Procfile' },
+  ...described(projectFlags, {
+    members: 'Run N etcd members, whatever the scenario says',
+    procfile: 'Run this Procfile, whatever the scenario says',
+  }),
   formation: formationFlags.formation,
   ...remoteFlags,
 };
@@ -142,15 +145,14 @@ export const runFlags = {
     'exit-on-stop': { ...switchFlag('Keep running when no process is left', true), spelling: 'exit-on-stop=false' },
   }),
   ...grouped('Remote control', {
-    // goreman's RPC port. Nothing listens on it here.
-    'rpc-port': portFlag('Number that identifies the supervisor'),
+    'rpc-port': portFlag('Name this run by a number, as in goreman; no port is opened'),
     'rpc-server': {
       ...switchFlag('No remote control: run, status… cannot reach this run', true),
       aliases: ['control'],
       spelling: 'control=false',
     },
-    'control-tcp': taking('PORT', valueFlag('Loopback port of the remote control', parseLoopback)),
-    'control-token-file': textFlag('File with the token for that port', files),
+    'control-tcp': taking('PORT', valueFlag('Also accept commands on this loopback port', parseLoopback)),
+    'control-token-file': textFlag('File with the token for --control-tcp', files),
   }),
   ...grouped('Output', {
     history: { ...switchFlag('Keep no logs', true), spelling: 'history=false' },
@@ -162,9 +164,17 @@ export const runFlags = {
 /** Which supervisor is meant, for `control-target.ts`. */
 export const targetFlags = {
   ...projectFlags,
-  'state-dir': runFlags['state-dir'],
-  'rpc-port': { ...runFlags['rpc-port'], localAliases: ['p'] },
-  'control-tcp': runFlags['control-tcp'],
+  ...described(runFlags, {
+    procfile: 'Choose the run of this Procfile',
+    members: 'Choose the run that was started with --members N',
+    'state-dir': 'Choose the run with this state folder',
+  }),
+  'rpc-port': {
+    ...runFlags['rpc-port'],
+    summary: 'Choose the run that was given this number',
+    localAliases: ['p'],
+  },
+  ...described(runFlags, { 'control-tcp': 'Reach the run that was started with --control-tcp PORT' }),
   'control-token-file': runFlags['control-token-file'],
 };
 
@@ -219,12 +229,15 @@ export const screenFlags = {
 
 /** Which lines of the log history are printed. */
 export const lineFlags = {
-  lines: { ...numberFlag('How many past lines to print', 0, 999_999_999, 'a number of lines'), localAliases: ['n'] },
+  lines: {
+    ...numberFlag('How many past lines to print (default all)', 0, 999_999_999, 'a number of lines'),
+    localAliases: ['n'],
+  },
   since: taking('TIME', valueFlag('Only lines newer than this, such as 5m', parseAge)),
   grep: taking('REGEXP', valueFlag('Only lines that match this pattern', parsePattern)),
 };
 
-/** How long a command waits. Where a command does not wait, `-t` and `--timeout` mean `--grace`. */
+/** How long a command waits. Each command says for what. Where a command does not wait, `-t` and `--timeout` mean `--grace`. */
 export const deadlineFlags = {
   deadline: {
     ...durationFlag('Give up after this time, such as 30s'),

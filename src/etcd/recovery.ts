@@ -4,6 +4,7 @@ import { err, ok, type Result } from '../base/result.ts';
 
 export const recoveries = ['etcd', 'fast'] as const;
 export type Recovery = (typeof recoveries)[number];
+export const defaultRecovery = 'fast';
 
 /** Passes the setting to a member. Real etcd ignores it. */
 export const recoveryVariable = 'CLUSTERCTL_RECOVERY';

@@ -88,7 +88,7 @@ export function completed(given: Subject, plan: RunPlan | null): Result<Subject,
 }
 
 /** An application must survive etcd's slower recovery, unless the user has chosen otherwise. Null changes nothing. */
-function recoveryOf({ load }: Scenario, { planned: { specs }, environment }: RunPlan): 'etcd' | null {
+export function recoveryOf({ load }: Scenario, { planned: { specs }, environment }: RunPlan): 'etcd' | null {
   const members = specs.filter(({ cluster, command }) => cluster !== null || runsEtcdMember(command));
   const hasApplication = specs.length > members.length || (load.type !== 'none' && load.type !== 'plan');
   // A script may start the member.

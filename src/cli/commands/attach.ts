@@ -16,7 +16,7 @@ import {
 } from '../control-target.ts';
 import { connectTerminal } from '../distant-terminal.ts';
 import { exitCode } from '../exit-codes.ts';
-import type { Values } from '../flags.ts';
+import { described, type Values } from '../flags.ts';
 import { followHistory } from '../follow-history.ts';
 import { type HistoryLine, printLines, styleOf, wantedLines } from '../merged-history.ts';
 import { wantsJson } from '../output.ts';
@@ -25,7 +25,12 @@ import { lineFlags, styleFlags, targetFlags } from '../shared-flags.ts';
 /** The delay between two polls of the growing files. */
 const intervalMs = 50;
 
-const ownFlags = { ...targetFlags, ...lineFlags, ...styleFlags };
+const ownFlags = {
+  ...targetFlags,
+  ...lineFlags,
+  ...described(lineFlags, { lines: 'How many past lines to print (default 10)' }),
+  ...styleFlags,
+};
 type OwnValues = Values<typeof ownFlags>;
 
 export const command = defineCommand({

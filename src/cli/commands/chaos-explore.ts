@@ -60,8 +60,8 @@ import { tableLines } from '../table.ts';
 import { policyOf, warningFlags } from '../warning-flags.ts';
 import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-run.ts';
 
-const forDefaultMs = 10 * 60_000;
-const outDefault = 'found';
+export const forDefaultMs = 10 * 60_000;
+export const outDefault = 'found';
 const remoteRefusal =
   'chaos explore does not run on a remote cluster, because it kills members and rolls back data: remove';
 const passwordHint = qualifier(
@@ -87,7 +87,7 @@ const ownFlags = {
     seed: runFlags.seed,
     ...warningFlags,
   }),
-  recovery: { ...scenarioFlags.recovery, summary: 'Recovery from faults (default etcd with an application)' },
+  recovery: { ...scenarioFlags.recovery, summary: 'Recovery from faults (default etcd; fast if no application)' },
   // They are known only to be refused with the reason.
   ...unlisted(remoteFlags),
   ...grouped('Output', {

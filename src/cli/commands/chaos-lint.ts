@@ -6,6 +6,7 @@ import type { ScenarioFile } from '../../chaos/scenario-file.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
 import { exitCode } from '../exit-codes.ts';
+import { described } from '../flags.ts';
 import { printResult } from '../output.ts';
 import { clusterFlags, readScenarios, scenarioFilesAt } from '../read-scenarios.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
@@ -16,7 +17,15 @@ export const command = defineCommand({
   usage: 'FILE…',
   example: 'clusterctl chaos lint leader-loss.yaml',
   operands: [{ type: 'files' }],
-  flags: { ...scenarioFlags, ...outputFlags },
+  flags: {
+    ...scenarioFlags,
+    ...described(scenarioFlags, {
+      members: 'Check against N etcd members, whatever the scenario says',
+      procfile: 'Check against this Procfile, whatever the scenario says',
+      etcd: 'Check against this etcd: bundled, system, or a path',
+    }),
+    ...outputFlags,
+  },
   async run({ words, flags }) {
     const paths = words.flatMap(scenarioFilesAt);
     const read = await readScenarios(paths, clusterFlags(flags));

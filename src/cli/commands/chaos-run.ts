@@ -41,8 +41,8 @@ export const ownFlags = {
   seed: numberFlag('Make the random choices of an earlier run', 0, 10 ** 15 - 1, 'a number of 15 digits at most'),
   repeat: numberFlag('Run N times, each time with the next seed', 1, 999_999, 'how often'),
   'until-fail': switchFlag('Repeat until a round fails'),
-  'fail-fast': switchFlag('End the steps at the first violation'),
-  linger: durationFlag('With --fail-fast: watch a late probe this much longer'),
+  'fail-fast': switchFlag('End the steps at a violation that is seen while they run'),
+  linger: durationFlag('With --fail-fast: wait this long for a probe to recover'),
   ...warningFlags,
   ...scenarioFlags,
   report: textFlag('Keep all evidence in this folder', { type: 'folders' }),
@@ -57,6 +57,10 @@ type OwnValues = Values<typeof ownFlags>;
 export const command = defineCommand({
   summary: 'Run scenarios, each on a new cluster or on --endpoints',
   usage: 'FILE…',
+  details: `--fail-fast ends the steps at a crash, a failed probe or assertion, a missed
+failover, missing progress, or a term that decreases, and skips the final
+expect. Lost writes, stale reads, two leaders and gaps are seen only afterwards,
+in what was recorded until then.`,
   example: 'clusterctl chaos run leader-loss.yaml --repeat 3',
   operands: [{ type: 'files' }],
   flags: ownFlags,

@@ -10,13 +10,17 @@ import { defineCommand } from '../command.ts';
 import { failed } from '../complain.ts';
 import { findSupervisorToShow, hasEnded } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import type { Values } from '../flags.ts';
+import { described, type Values } from '../flags.ts';
 import { eventsGone } from '../observed-run.ts';
 import { wantsJson } from '../output.ts';
 import { lineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
 import { warn } from '../warn.ts';
 
-const ownFlags = { ...targetFlags, since: lineFlags.since, ...outputFlags };
+const ownFlags = {
+  ...targetFlags,
+  ...described(lineFlags, { since: 'Begin with the past events of this time, such as 5m' }),
+  ...outputFlags,
+};
 type OwnValues = Values<typeof ownFlags>;
 
 export const command = defineCommand({

@@ -32,7 +32,7 @@ import { complain, failed, misused } from '../complain.ts';
 import { findRunHere } from '../control-target.ts';
 import { enterProject } from '../enter-project.ts';
 import { exitCode } from '../exit-codes.ts';
-import type { Values } from '../flags.ts';
+import { described, type Values } from '../flags.ts';
 import { runOptions } from '../run-options.ts';
 import { fileFlags, runFlags } from '../shared-flags.ts';
 import { passSignalsOn } from '../signals.ts';
@@ -41,9 +41,11 @@ import { warn } from '../warn.ts';
 const ownFlags = {
   ...fileFlags,
   etcd: runFlags.etcd,
-  // The command gets the endpoints of the run that these name.
-  'state-dir': runFlags['state-dir'],
-  'rpc-port': runFlags['rpc-port'],
+  ...described(runFlags, {
+    members: 'Use the run that was started with --members N',
+    'state-dir': 'Use the run with this state folder',
+    'rpc-port': 'Use the run that was given this number',
+  }),
 };
 type OwnValues = Values<typeof ownFlags>;
 

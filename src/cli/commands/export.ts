@@ -34,7 +34,7 @@ import { files, oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
 import { containerUnits, type Exported, localUnits, settingsLeftOut } from '../export/units.ts';
 import { writeExport } from '../export/write.ts';
-import { switchFlag, taking, textFlag } from '../flags.ts';
+import { described, switchFlag, taking, textFlag } from '../flags.ts';
 import { makeLogFolder } from '../log-folder.ts';
 import { printResult } from '../output.ts';
 import { runOptions } from '../run-options.ts';
@@ -47,6 +47,11 @@ an earlier export that are no longer needed are removed.`;
 
 const ownFlags = {
   ...processFlags,
+  ...described(processFlags, {
+    'base-port': 'PORT of the first entry (default 5000)',
+    'state-dir': 'Folder for the data of the members (default .clusterctl)',
+    'stop-signal': 'Stop signal (default TERM)',
+  }),
   app: { ...applicationFlags.app, localAliases: ['a'] },
   user: { ...applicationFlags.user, localAliases: ['u'] },
   log: { ...applicationFlags.log, localAliases: ['l'] },

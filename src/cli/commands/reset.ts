@@ -3,10 +3,10 @@ import { environmentUser } from '../../etcd/client/environment-user.ts';
 import { changeRun } from '../change-run.ts';
 import { defineCommand } from '../command.ts';
 import { misused } from '../complain.ts';
-import { taking, textFlag } from '../flags.ts';
+import { described, taking, textFlag } from '../flags.ts';
 import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
 
-const defaultTimeoutMs = 30_000;
+export const defaultTimeoutMs = 30_000;
 
 export const command = defineCommand({
   summary: 'Heal the cluster, and delete its keys, leases and users',
@@ -14,7 +14,7 @@ export const command = defineCommand({
   flags: {
     ...targetFlags,
     ...outputFlags,
-    ...deadlineFlags,
+    ...described(deadlineFlags, { deadline: 'Give up after this time (default 30s)' }),
     'root-password': taking('PASSWORD', textFlag('Password of root, if authentication is enabled')),
   },
   run({ words: [word], flags }) {

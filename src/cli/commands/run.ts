@@ -6,7 +6,7 @@ import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';
 import { oneOf } from '../completion/wanted.ts';
 import { findSupervisorToShow } from '../control-target.ts';
-import type { Values } from '../flags.ts';
+import { described, type Values } from '../flags.ts';
 import { printResult } from '../output.ts';
 import { fileFlags, outputFlags, processFlags, targetFlags } from '../shared-flags.ts';
 import { faultLines } from './status.ts';
@@ -20,6 +20,11 @@ const ownFlags = {
   ...restartFlags,
   ...outputFlags,
   ...fileFlags,
+  ...described(fileFlags, {
+    procfile: 'Choose the run of this Procfile, or its environment',
+    members: targetFlags.members.summary,
+  }),
+  ...described(restartFlags, { deadline: 'With --rolling: give up if not ready after this time' }),
   etcd: processFlags.etcd,
 };
 type OwnValues = Values<typeof ownFlags>;

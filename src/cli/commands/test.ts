@@ -7,7 +7,7 @@ import { isolatedRun } from '../../run/isolated.ts';
 import { procfileOf } from '../../run/options.ts';
 import { defineCommand, type Invocation } from '../command.ts';
 import { complain, misused, quoteOutput } from '../complain.ts';
-import { switchFlag, valuesOf } from '../flags.ts';
+import { described, switchFlag, valuesOf } from '../flags.ts';
 import { runHere } from '../run-here.ts';
 import { runOptions } from '../run-options.ts';
 import { noScreen } from '../run-screen.ts';
@@ -18,16 +18,22 @@ import { unusedProcfileHints } from '../unused-procfile.ts';
 import { policyOf, warningFlags } from '../warning-flags.ts';
 
 const details = `Runs CMD when all processes are ready, and exits with the code of CMD, or with
-124 if they are not ready within --timeout (default 5m). A failure prints the
-last faults, exits and lines of the processes. Each run has its own state
-folder and free ports, which CMD finds in variables: clusterctl help variables.
+124 if they are not ready within --timeout. A failure prints the last faults,
+exits and lines of the processes. Each run has its own state folder and free
+ports, which CMD finds in variables: clusterctl help variables.
 Other data that your files name is shared with clusterctl start.`;
 
 /** The run is named by its own state folder, and lasts as long as the command. */
 const { 'rpc-port': _, 'exit-on-stop': __, ...ofRun } = runFlags;
 const ownFlags = {
   ...ofRun,
-  ...deadlineFlags,
+  ...described(runFlags, {
+    procfile: 'The Procfile (default Procfile)',
+    'base-port': 'PORT of the first entry (default: a free port)',
+    'state-dir': 'Folder for the data of the run (default: a temporary one)',
+    fresh: 'With --state-dir: delete the data of its clusters first',
+  }),
+  ...described(deadlineFlags, { deadline: 'Give up if not ready after this time (default 5m)' }),
   ...warningFlags,
   keep: switchFlag('Keep data and logs'),
   fsync: { ...switchFlag('Members skip fsync: faster, but not durable', true), spelling: 'fsync=false' },

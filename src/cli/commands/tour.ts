@@ -19,7 +19,7 @@ const memberCount = 3;
 
 const { color, json: _, ...others } = screenFlags;
 const ownFlags = {
-  lang: optional(choiceFlag('Language (default from LC_ALL or LANG)', ...languages)),
+  lang: optional(choiceFlag('Language (default: that of the locale)', ...languages)),
   color,
   ...unlisted(others),
 };

@@ -34,7 +34,7 @@ import {
   processNames,
 } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import { choiceFlag, taking, type Values } from '../flags.ts';
+import { choiceFlag, described, taking, type Values } from '../flags.ts';
 import { noCluster } from '../observed-run.ts';
 import { printResult } from '../output.ts';
 import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
@@ -68,7 +68,7 @@ interface Goal {
 const ownFlags = {
   ...targetFlags,
   for: taking('STATE', choiceFlag('What to wait for', 'ready', 'leader', 'new-leader', 'caught-up', 'exit')),
-  ...deadlineFlags,
+  ...described(deadlineFlags, { deadline: 'Give up after this time, such as 30s (default: never)' }),
   ...outputFlags,
 };
 type OwnValues = Values<typeof ownFlags>;

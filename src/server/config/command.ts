@@ -3,7 +3,7 @@
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { goQuote } from '../../base/go/quote.ts';
-import { recoveryIn, shortcutsOf } from '../../etcd/recovery.ts';
+import { defaultRecovery, recoveryIn, shortcutsOf } from '../../etcd/recovery.ts';
 import { type Release, takeRelease } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';
 import { advertiseUnset, checkFlags, checkLogging, checkStart } from './checks.ts';
@@ -182,7 +182,7 @@ function checked(input: ReleaseInput, { flags, clientCommonNames, file }: Source
   warnOfNoEffect(flags, log, lines);
   const config = buildConfig(reachable, clientCommonNames, {
     release,
-    shortcuts: shortcutsOf(recovery.value ?? 'fast'),
+    shortcuts: shortcutsOf(recovery.value ?? defaultRecovery),
     dataDir,
     initialCluster: initialClusterOf(reachable),
     advertiseClientUrls: reachable['advertise-client-urls'],
