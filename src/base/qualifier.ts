@@ -41,7 +41,7 @@ const table = {
   'essential-trial': {
     level: 'blocker',
     meaning: 'an essential trial has no verdict',
-    remedy: 'raise `--for`, or make a probe or an action meet the fault',
+    remedy: 'raise `--for`, or add a probe or an action that uses the target of the fault',
   },
   'undecided-trial': {
     level: 'blocker',

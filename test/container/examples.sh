@@ -37,7 +37,7 @@ clusters() {
   clusterctl wait --for new-leader
   expect 0 'leads in term .* in place of' clusterctl timeline
   clusterctl stop
-  sed '1,/^```js/d; /^```/,$d' "$readme" > leader.test.mjs
+  sed '1,/^\/\/ leader.test.mjs/d; /^```/,$d' "$readme" > leader.test.mjs
   expect 0 'another member takes over' node --test leader.test.mjs
 }
 

@@ -40,3 +40,31 @@ it('finds every page that the source or the manual names by its path', () => {
     files.flatMap((file) => read(file).match(/\bdocs\/[\w/.#-]*\w/g) ?? []).filter((path) => !exists(path)),
   ).toEqual([]);
 });
+
+/** The terms that have no everyday meaning in the manual. */
+const terms = [
+  'scenario',
+  'probe',
+  'trial',
+  'sweep',
+  'relay',
+  'workload',
+  'storm',
+  'inconclusive',
+  'ready check',
+  'state folder',
+];
+
+it('each guide links these terms at their first use, and to the glossary', () => {
+  const unlinked = pages
+    .filter((page) => page.startsWith('docs/guides/'))
+    .flatMap((page) => {
+      const text = prose(page).replace(/^ +```[\s\S]*?^ +```|^#+ .*|`[^`\n]*`|"[^"\n]*"|^\|.*\|\n\|[-|]+\|$/gm, '');
+      return terms.flatMap((term) => {
+        const [before = ''] = text.split(`glossary.md#${term.replace(' ', '-')})`);
+        const plain = before.replace(/\[[^[\]]*\]\([^)]*(?:\)|$)/g, '');
+        return new RegExp(`(?<![\\w/.-])${term}s?(?![\\w/-])`, 'i').test(plain) ? `${page}: ${term}` : [];
+      });
+    });
+  expect(unlinked).toEqual([]);
+});

@@ -108,5 +108,5 @@ function unreachedCount(unreached: readonly Essential[]): string {
 }
 
 function futileText({ name, entries }: Essential): string {
-  return `${name} is essential, but does not count (${entries[0]?.detail}): make a probe or an action meet the fault, or leave it out with explore.except`;
+  return `${name} is required for a pass, but proved nothing (${entries[0]?.detail}): add a probe or an action that uses its target, or leave the trial out with explore.except`;
 }

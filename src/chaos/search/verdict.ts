@@ -14,7 +14,7 @@
  *   kill db           the loss of db      done      passed         none
  *   pause db          the loss of db      waiting   not-tried      none: one trial of an essential is enough
  *   kill cache        the loss of cache   waiting   not-tried      unreached: the search needs more time
- *   cut web → queue   the loss of queue   done      not-tried      futile: no request has met the fault
+ *   cut web → queue   the loss of queue   done      not-tried      futile: no request has used the link
  *   delay web → db    -                   done      inconclusive   undecided: the run may have hidden a violation
  *   delay db          -                   waiting   not-tried      none
  */

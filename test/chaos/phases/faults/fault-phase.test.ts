@@ -125,7 +125,7 @@ describe('a search', () => {
   it('says why if no trial has counted', async () => {
     const { summary, qualifiers } = await searched(() => 'no effect');
     expect(qualifiers.map(({ code }) => code)).toContain('essential-trial');
-    expect(summary).toContain('the loss of redis is essential, but does not count (no effect)');
+    expect(summary).toContain('the loss of redis is required for a pass, but proved nothing (no effect)');
   });
 
   it('reports each cause once, and continues', async () => {
