@@ -432,6 +432,11 @@ const table = {
     meaning: 'a flag, or a setting of `.goreman`, `.foreman` or overmind, has no effect',
     remedy: 'remove the flag or the setting',
   },
+  'repeated-flag': {
+    level: 'hint',
+    meaning: 'a flag that takes one value is given several times, so only its last value is used',
+    remedy: 'remove the earlier flag, unless the later flag is meant to override it',
+  },
   'ignored-steps': {
     level: 'hint',
     meaning: 'a search ignores the `steps` of its file',

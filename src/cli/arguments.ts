@@ -4,7 +4,9 @@
  * Only the command that is named gets loaded. A flag that neither it nor the shared groups know loads all others, to tell the flag of
  * another command (a warning) from a typing mistake (an error).
  */
+import { isDeepStrictEqual } from 'node:util';
 import { type Qualifier, qualifier } from '../base/qualifier.ts';
+import { repeatedFlagHint } from '../base/repeated-flag.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { suggest } from '../base/suggest.ts';
 import { type Command, type CommandTable, listAllCommands, loadCommand } from './command.ts';
@@ -21,6 +23,8 @@ export interface CommandLine {
   readonly given: ReadonlyMap<string, unknown>;
   /** How these flags were typed, such as `-f`. */
   readonly typed: ReadonlyMap<string, string>;
+  /** The long names of the flags for which a later value has replaced a different value. */
+  readonly overridden: ReadonlySet<string>;
 }
 
 /** The flag that a word such as `-x`, `--x=text` or `--no-x` stands for. */
@@ -49,6 +53,7 @@ export async function parseArguments(
   const { path, command } = await findCommand(table, argv);
   const given = new Map<string, unknown>();
   const typed = new Map<string, string>();
+  const overridden = new Set<string>();
   const words: string[] = [];
   const rest = [...argv];
   for (let word = rest.shift(); word !== undefined && word !== '--'; word = rest.shift()) {
@@ -67,22 +72,29 @@ export async function parseArguments(
       const earlier = found.flag.isRepeatable ? given.get(found.name) : undefined;
       const parsed = found.flag.parse(text, earlier ?? found.flag.default);
       if (!parsed.ok) return err(`invalid value ${JSON.stringify(text)} for flag ${dashed}: ${parsed.error}`);
+      const isReplacing = !found.flag.isRepeatable && given.has(found.name);
+      if (isReplacing && !isDeepStrictEqual(given.get(found.name), parsed.value)) overridden.add(found.name);
       given.set(found.name, parsed.value);
       typed.set(found.name, dashed);
     }
   }
-  return ok({ path, command, words: [...words, ...rest].slice(path.length), given, typed });
+  return ok({ path, command, words: [...words, ...rest].slice(path.length), given, typed, overridden });
 }
 
-/** Returns a warning for each flag on the command line that the command does not read. `values` are those of its own flags. */
-export function flagWarnings({ path, command, words, typed }: CommandLine, values: Values<Flags>): Qualifier[] {
+/**
+ * Returns a qualifier for each flag on the command line that the command does not read, or that has lost a value.
+ * `values` are those of the command's own flags.
+ */
+export function flagWarnings(line: CommandLine, values: Values<Flags>): Qualifier[] {
+  const { path, command, words, typed, overridden } = line;
   // Without its second word, such a command only reports that mistake.
   if (command === null || command.subcommands !== undefined) return [];
   const ignored = command.ignores?.(words, values);
   return [...typed].flatMap(([name, dashed]) => {
     if (ignored?.flags.includes(name)) return [qualifier('ignored-flag', `${dashed} has no effect on ${ignored.form}`)];
     const isRead = Object.hasOwn(command.flags, name) || Object.hasOwn(commonFlags, name);
-    return isRead ? [] : [qualifier('ignored-flag', `${dashed} has no effect on ${path.join(' ')}`)];
+    if (!isRead) return [qualifier('ignored-flag', `${dashed} has no effect on ${path.join(' ')}`)];
+    return overridden.has(name) ? [repeatedFlagHint(dashed)] : [];
   });
 }
 

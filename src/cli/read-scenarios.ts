@@ -7,6 +7,7 @@ import { errnoText } from '../base/go/errno.ts';
 import { isQualifier, noticeText } from '../base/notice.ts';
 import type { Hint, Qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { shellWords } from '../base/shell-word.ts';
 import { tryOr } from '../base/try-or.ts';
 import { errorsAndWarnings } from '../chaos/runner/lint/lint.ts';
 import type { ClusterFlags } from '../chaos/runner/options/run-options.ts';
@@ -14,6 +15,7 @@ import type { Step } from '../chaos/scenario/scenario.ts';
 import { readScenarioFile, type ScenarioFile } from '../chaos/scenario-file.ts';
 import { notesFolder } from '../chaos/search/result.ts';
 import { bareShareWarning } from '../faults/planning/bare-share.ts';
+import { repeatedFlagHints } from '../faults/planning/parse.ts';
 import { reportAll } from '../run/report.ts';
 import { complain } from './complain.ts';
 import { type RemoteValues, remoteOptions } from './remote-flags.ts';
@@ -62,18 +64,20 @@ async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<
 
   const { setup, steps } = read.value.scenario;
   const problems = await errorsAndWarnings(read.value.scenario, file, flags);
-  const qualifiers = [...shareWarnings(file, [...setup, ...steps]), ...problems.map(noticeOf).filter(isQualifier)];
+  const qualifiers = [...faultQualifiers(file, [...setup, ...steps]), ...problems.map(noticeOf).filter(isQualifier)];
   reportAll(qualifiers.map(noticeText), complain);
 
   const errors = problems.filter(({ severity }) => severity === 'error');
   return errors.length === 0 ? ok({ ...read.value, qualifiers }) : err(errors.map(formatProblem));
 }
 
-function shareWarnings(file: string, steps: readonly Step[]): Qualifier[] {
+function faultQualifiers(file: string, steps: readonly Step[]): Qualifier[] {
   return steps.flatMap(({ action, line }) => {
-    if ('steps' in action) return shareWarnings(file, action.steps);
-    const found = action.type === 'fault' ? bareShareWarning(action.command, action.text.split(' ')) : null;
-    return found === null ? [] : [{ ...found, place: `${file}:${line}` }];
+    if ('steps' in action) return faultQualifiers(file, action.steps);
+    if (action.type !== 'fault') return [];
+    const words = shellWords(action.text) ?? action.text.split(' ');
+    const found = [bareShareWarning(action.command, words) ?? [], repeatedFlagHints(words)].flat();
+    return found.map((item) => ({ ...item, place: `${file}:${line}` }));
   });
 }
 

@@ -35,7 +35,7 @@ export function runOptions(
     application: null,
     formation: flags.formation,
     config: flags.config,
-    envFiles: flags.env?.split(',').filter((name) => name !== '') ?? null,
+    envFiles: flags.env,
     envRules: flags['env-rules'],
     basePort: flags['base-port'],
     setPorts: flags['set-ports'],

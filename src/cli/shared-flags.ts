@@ -5,6 +5,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { tryOr } from '../base/try-or.ts';
 import { parseRecovery, recoveries } from '../etcd/recovery.ts';
 import { parseReleaseName, releaseNames } from '../etcd/releases.ts';
+import { type EnvFileLists, envRulesNames } from '../supervisor/env-file/rules.ts';
 import { membersMax, parseFormation } from '../supervisor/formation.ts';
 import { files, folders, oneOf } from './completion/wanted.ts';
 import {
@@ -45,13 +46,21 @@ export const projectFlags = {
   }),
 };
 
+const envFlag: Flag<EnvFileLists | null> = {
+  ...textFlag('Env files, as in a,b (default .env); a later -e wins', files),
+  default: null,
+  aliases: ['e'],
+  isRepeatable: true,
+  parse: (text, earlier) => ok([...(earlier ?? []), text.split(',').filter((name) => name !== '')]),
+};
+
 /** The files that give processes their settings and variables. */
 export const fileFlags = {
   ...projectFlags,
   ...grouped('Project', {
     config: textFlag('Settings of processes (default clusterctl.yaml)', files),
-    env: { ...textFlag('Env files, separated by commas (default .env)', files), aliases: ['e'] },
-    'env-rules': choiceFlag('How env files are read', 'goreman', 'foreman', 'overmind'),
+    env: envFlag,
+    'env-rules': optional(taking('RULES', choiceFlag('How env files are read', ...envRulesNames))),
   }),
 };
 

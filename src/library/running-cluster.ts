@@ -307,7 +307,7 @@ export class RunningCluster implements Cluster {
     return this.#changes.track(async () => {
       // The table of faults is loaded only by programs that use it.
       const { parseFaultLine } = await import('./fault-line.ts');
-      const command = parseFaultLine(line, (text) => this.qualify(qualifier('bare-share', text), { isReleased: true }));
+      const command = parseFaultLine(line, (item) => this.qualify(item, { isReleased: item.code === 'bare-share' }));
       const reply = await this.#carryOut(command);
       return { ...reply, fault: command.type === 'list' || command.type === 'heal' ? null : this.#faultOf(reply) };
     });

@@ -25,6 +25,6 @@ export async function withDeclaredFiles(options: RunOptions, mode: 'read' | 'pee
   return {
     ...options,
     procfile: options.procfile ?? (usesProcfile ? locate(procfile) : null),
-    envFiles: options.envFiles ?? envFiles?.map(locate) ?? null,
+    envFiles: options.envFiles ?? (envFiles === undefined ? null : [envFiles.map(locate)]),
   };
 }

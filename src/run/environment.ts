@@ -1,8 +1,10 @@
 /** Describes where the variables of a run come from, so that `clusterctl exec` can give a command the same ones. */
 import { resolve } from 'node:path';
-import { pipedFiles } from '../base/files/piped-files.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { descriptorOf, pipedFiles } from '../base/files/piped-files.ts';
 import type { RunEnvironment } from '../supervisor/control/protocol.ts';
-import { defaultOptions, type RunOptions, stateDirOf } from './options.ts';
+import { defaultEnvRules, type EnvFileLists, inReadingOrder } from '../supervisor/env-file/rules.ts';
+import { type RunOptions, stateDirOf } from './options.ts';
 
 /** Variables that describe the terminal, login session or launcher of the supervisor, and are wrong elsewhere. */
 const sessionVariable =
@@ -11,14 +13,17 @@ const sessionVariable =
 /** Call this in the supervisor's process. */
 export function runEnvironment(options: RunOptions): RunEnvironment {
   const { procfile, config, envFiles, envRules } = options;
+  const files = envFiles === null ? null : absoluteLists(envFiles);
+  const rules = envRules ?? defaultEnvRules;
   const pipes = pipedFiles();
   return {
     cwd: process.cwd(),
     variables: Object.fromEntries(Object.entries(process.env).filter(([name]) => !sessionVariable.test(name))),
     procfile: procfile === null ? null : resolve(procfile === '-' ? '/dev/stdin' : procfile),
     config: typeof config === 'string' ? resolve(config) : config,
-    envFiles: envFiles?.map((file) => resolve(file)) ?? null,
-    envRules,
+    envFiles: files === null ? null : inReadingOrder(files, rules),
+    envRules: rules,
+    envFlags: { files, rules: envRules },
     stateDir: stateDirOf(options),
     ...(Object.keys(pipes).length > 0 && { pipes }),
   };
@@ -26,12 +31,27 @@ export function runEnvironment(options: RunOptions): RunEnvironment {
 
 /** Returns `options` with the run's choice in place of each default. */
 export function withRunDefaults(options: RunOptions, run: RunEnvironment): RunOptions {
+  const { files, rules } = envFlagsOf(run);
   return {
     ...options,
     procfile: options.procfile ?? run.procfile,
     config: options.config ?? run.config,
-    envFiles: options.envFiles ?? run.envFiles,
-    envRules: options.envRules === defaultOptions.envRules ? run.envRules : options.envRules,
+    envFiles: options.envFiles ?? files,
+    envRules: options.envRules ?? rules,
     stateDir: options.stateDir ?? run.stateDir,
   };
+}
+
+/** Whether these are the env files that the run was started with. The descriptors of two processes are different pipes. */
+export function areEnvFilesOfRun(lists: EnvFileLists, run: RunEnvironment): boolean {
+  const hasDescriptor = lists.flat().some((file) => descriptorOf(file) !== null);
+  return !hasDescriptor && isDeepStrictEqual(absoluteLists(lists), envFlagsOf(run).files);
+}
+
+function envFlagsOf({ envFlags, envFiles, envRules }: RunEnvironment): NonNullable<RunEnvironment['envFlags']> {
+  return envFlags ?? { files: envFiles === null ? null : [envFiles], rules: envRules };
+}
+
+function absoluteLists(lists: EnvFileLists): EnvFileLists {
+  return lists.map((files) => files.map((file) => resolve(file)));
 }

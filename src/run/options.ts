@@ -10,7 +10,7 @@ import type { FabricChoice } from '../faults/links/cluster-fabric.ts';
 import type { WrittenCommands } from '../faults/remote/read-commands.ts';
 import type { Injection } from '../faults/table.ts';
 import type { Source } from '../supervisor/control/path.ts';
-import type { EnvRules } from '../supervisor/env-file/parse.ts';
+import type { EnvFileLists, EnvRules } from '../supervisor/env-file/rules.ts';
 import type { Formation } from '../supervisor/formation.ts';
 import { defaultHistoryLimits, type HistoryLimits } from '../supervisor/history/files.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
@@ -38,9 +38,9 @@ export interface RunOptions {
   /** The settings file, or false for none. The default is `clusterctl.yaml` beside the Procfile, if it exists. */
   readonly config: string | false | null;
   /** The env files. The default is `.env`, if there is one. */
-  readonly envFiles: readonly string[] | null;
-  /** Whose rules apply to env files and to PORT. */
-  readonly envRules: EnvRules;
+  readonly envFiles: EnvFileLists | null;
+  /** Whose rules apply to env files and to PORT. The default is the setting `envRules`, or else goreman's rules. */
+  readonly envRules: EnvRules | null;
   /** The PORT of the first entry. A plan with `auto` has placeholder ports until `withAutoPorts` replaces them. */
   readonly basePort: number | 'auto' | null;
   /** Whether a web server gets its PORT in place of a literal port in its command. Set for `--base-port auto`. */
@@ -172,7 +172,7 @@ export const defaultOptions: RunOptions = {
   formation: null,
   config: null,
   envFiles: null,
-  envRules: 'goreman',
+  envRules: null,
   basePort: null,
   setPorts: true,
   clientPort: null,

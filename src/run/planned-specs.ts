@@ -238,7 +238,7 @@ function firstPortOf(options: RunOptions, added: Readonly<Record<string, string>
 
 /**
  * Returns the base port by foreman's and overmind's rules: PORT in an env file, or else PORT in the inherited
- * environment. Null if neither is set, if the options specify a port, or by goreman's rules, under which only the flag
+ * environment. Null if neither is set, if the options specify a port, or by other rules, under which only the flag
  * counts.
  */
 export function basePortIn(
@@ -246,7 +246,8 @@ export function basePortIn(
   added: Readonly<Record<string, string>>,
   own: EnvironmentVariables = process.env,
 ): number | null {
-  if (options.envRules === 'goreman' || options.basePort !== null) return null;
+  const readsPort = options.envRules === 'foreman' || options.envRules === 'overmind';
+  if (!readsPort || options.basePort !== null) return null;
   // foreman keeps a comment in the value, and then takes the number at its beginning.
   const [, port] = /^\s*(\d{1,5})\s*(?:#.*)?$/.exec(added['PORT'] ?? own['PORT'] ?? '') ?? [];
   return port === undefined ? null : Number(port);

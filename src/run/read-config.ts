@@ -124,7 +124,7 @@ function withEnvFiles(
 ): Result<Config, Refusal> {
   const complete = (settings: Settings): Result<Settings, Refusal> => {
     if (settings.envFiles.length === 0) return ok(settings);
-    const envFiles = ownEnvFiles(settings, options);
+    const envFiles = [ownEnvFiles(settings, options)];
     const read = readEnvFiles({ ...options, envFiles }, report, {}, (name, key) => name === key || isOurs(name));
     return read.ok ? ok(withFileVariables(settings, read.value)) : read;
   };

@@ -10,6 +10,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
 import { type EnvFile, type IsDeferred, parseEnvFile } from '../supervisor/env-file/parse.ts';
+import { defaultEnvRules, inReadingOrder } from '../supervisor/env-file/rules.ts';
 import { checkTrust } from './file-trust.ts';
 import type { RunOptions } from './options.ts';
 import { type Refusal, type Report, reportProblems } from './report.ts';
@@ -22,8 +23,8 @@ const defaultFile = '.env';
 const overmindFile = '.overmind.env';
 
 /** Returns the files that these options mean, whether they exist or not. */
-export function envFilesOf({ envFiles }: Pick<RunOptions, 'envFiles'>): readonly string[] {
-  return envFiles ?? [defaultFile];
+export function envFilesOf({ envFiles, envRules }: Pick<RunOptions, 'envFiles' | 'envRules'>): readonly string[] {
+  return inReadingOrder(envFiles ?? [[defaultFile]], envRules ?? defaultEnvRules);
 }
 
 /** Returns every variable of every file, in order. `environment` is what their values are added to. */
@@ -33,7 +34,7 @@ export function readEnvFiles(
   environment: EnvironmentVariables = process.env,
   isDeferred?: IsDeferred,
 ): Result<readonly Variable[], Refusal> {
-  const rules = options.envRules;
+  const rules = options.envRules ?? defaultEnvRules;
   if (rules !== 'overmind' && options.members === null && options.envFiles === null && existsSync(overmindFile))
     report(qualifier('ignored-file', `${overmindFile} is ignored: --env-rules overmind reads it`));
   const files: EnvFile[] = [];

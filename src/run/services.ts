@@ -45,7 +45,7 @@ export function planServices(
   for (const setting of config.services) {
     const envFiles = setting.envFiles.map((path) => resolve(dirname(file), path)).filter((path) => existsSync(path));
     // By goreman's rules, the first file wins.
-    const variables = readEnvFiles({ ...options, envFiles, envRules: 'goreman' }, report, environment);
+    const variables = readEnvFiles({ ...options, envFiles: [envFiles], envRules: 'goreman' }, report, environment);
     if (!variables.ok) return variables;
     const service = resolveService(setting, environments, effective(variables.value), services);
     if (!service.ok) {

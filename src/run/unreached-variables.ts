@@ -23,7 +23,7 @@ export async function unreachedVariables(
   if (spec === undefined) return [];
   const envFiles = ownEnvFiles(processSettings(spec, config, options).all, options);
   // The start of the run has reported the problems of these files.
-  const own = envFiles.length === 0 ? null : readEnvFiles({ ...options, envFiles }, () => {}, {}, isOurs);
+  const own = envFiles.length === 0 ? null : readEnvFiles({ ...options, envFiles: [envFiles] }, () => {}, {}, isOurs);
   const variables = [...plan.fileVariables, ...(own?.ok ? own.value : [])];
   return obstaclesOf(spec, variables, keys, await missingVariables(pid, keys));
 }

@@ -157,6 +157,7 @@ const producers: Readonly<Record<string, string>> = {
   'chaos/verdict/atomic-searches': 'open-question not-covered untested caveat',
   'chaos/verdict/sightings': 'search-stopped unexplained-failure',
   'cli/hints': 'other-command degraded-cluster unused-procfile',
+  'cli/repeated-flags': 'repeated-flag',
   'cli/wait': 'health-only',
   'e2e/chaos/sabotages.slow': 'reused-election silent-process',
   'e2e/chaos/waits.slow': 'slow-start unmatched-role',

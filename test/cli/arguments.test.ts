@@ -36,7 +36,7 @@ describe('the command line', () => {
     ['-t 5 start wait', ['wait'], { grace: 5000 }],
     ['-t 5', [], { grace: 5000 }],
     // The flags of a user's command are left alone, but not those after goreman's words.
-    ['run -e x ls -l -f', ['ls', '-l', '-f'], { env: 'x' }],
+    ['run -e x ls -l -f', ['ls', '-l', '-f'], { env: [['x']] }],
     ['exec stop -f', ['stop', '-f'], {}],
     ['run stop web -f x', ['stop', 'web'], { procfile: 'x' }],
     // Two dashes end the flags.

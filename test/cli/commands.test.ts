@@ -88,7 +88,8 @@ function example(name: string, { value, parse, default: initial }: Flag<unknown>
 
 async function warnings(...argv: string[]): Promise<string[]> {
   const line = await parsed(...argv);
-  return flagWarnings(line, valuesOf(line.command?.flags ?? {}, line.given)).map(noticeText);
+  const found = flagWarnings(line, valuesOf(line.command?.flags ?? {}, line.given));
+  return found.filter(({ code }) => code === 'ignored-flag').map(noticeText);
 }
 
 describe('a flag', () => {

@@ -19,7 +19,7 @@ describe('a settings file', () => {
         ['rpc-port', 8556, 2],
         ['base-port', 6000, 3],
         ['exit-on-error', true, 5],
-        ['env', 'a,b', 6],
+        ['env', [['a', 'b']], 6],
       ],
       problems: [],
     });

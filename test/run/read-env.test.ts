@@ -2,7 +2,9 @@ import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { unusedPathWarnings } from '../../src/run/read-env.ts';
 import { mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
-import { type EnvRules, parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
+import { parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
+import type { EnvRules } from '../../src/supervisor/env-file/rules.ts';
+import { enterProject, planned } from './env-project.ts';
 
 it.each<[string, EnvRules, number]>([
   ['PATH=./bin:/usr/bin', 'goreman', 1],
@@ -22,4 +24,14 @@ it.each([
   const environment = { PATH: '/usr/bin' };
   const variables = mergeEnvFiles([parseEnvFile('.env', 'PATH=/opt', 'goreman', environment)], environment, 'goreman');
   expect(unusedPathWarnings(variables, [ownFile], environment.PATH)).toHaveLength(count);
+});
+
+it.each<[EnvRules, string]>([
+  ['goreman', 'a'],
+  ['foreman', 'b'],
+  ['overmind', 'b'],
+])('by the rules of %s, a later -e wins, and %s wins within the list a,b', async (envRules, winner) => {
+  enterProject({ a: 'IN_LIST=a\nIN_ALL=a\nOWN=a', b: 'IN_LIST=b\nIN_ALL=b', c: 'IN_ALL=c' });
+  const { plan } = await planned({ envRules, envFiles: [['a', 'b'], ['c']] });
+  expect(plan?.environment).toMatchObject({ IN_LIST: winner, IN_ALL: 'c', OWN: 'a' });
 });

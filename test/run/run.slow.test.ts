@@ -90,7 +90,7 @@ describe('a run', () => {
       const run = await opened('a', 'etcd: etcd\n', { etcd, fabric: 'off', formation, stateDir, ...more });
       return run.supervisor.processes.map(({ spec }) => ofOne.flatMap((name) => spec.env[name] ?? []).join(' '));
     };
-    expect(await given(3, { envFiles: [envFile] })).toEqual(['', '', '']);
+    expect(await given(3, { envFiles: [[envFile]] })).toEqual(['', '', '']);
     for (const name of ofOne) vi.stubEnv(name, 'shell');
     expect(await given(3)).toEqual(['', '', '']);
     expect(await given(1)).toEqual(['shell shell shell']);

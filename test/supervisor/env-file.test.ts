@@ -4,7 +4,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../src/base/files/problem.ts';
 import { effective, mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
-import { type EnvRules, parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
+import { parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
+import type { EnvRules } from '../../src/supervisor/env-file/rules.ts';
 import { cpuMsOf } from '../support/cpu-time.ts';
 
 const cases = fileURLToPath(new URL('../testdata/procfile/', import.meta.url));

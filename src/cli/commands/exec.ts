@@ -2,14 +2,13 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
-import { adoptPipedFiles, descriptorOf, isPiped } from '../../base/files/piped-files.ts';
+import { adoptPipedFiles, isPiped } from '../../base/files/piped-files.ts';
 import { qualifier } from '../../base/qualifier.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { suggest } from '../../base/suggest.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
 import { withDeclaredFiles } from '../../run/declared-files.ts';
-import { withRunDefaults } from '../../run/environment.ts';
+import { areEnvFilesOfRun, withRunDefaults } from '../../run/environment.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { procfileOf, stateDirOf } from '../../run/options.ts';
 import { processSettings, settingsEnv } from '../../run/process-settings.ts';
@@ -75,18 +74,14 @@ export async function exec(
   const reply = run === null ? null : await askSupervisor(run.address, { command: 'environment' });
   const ofRun = reply?.ok === true ? reply.environment : undefined;
   const given = runOptions(flags);
-  const named = [given.procfile, given.config, ...(given.envFiles ?? [])].filter((file) => typeof file === 'string');
+  const named = [given.procfile, given.config, ...(given.envFiles ?? []).flat()].filter(
+    (file) => typeof file === 'string',
+  );
   adoptPipedFiles(ofRun?.pipes ?? {}, named);
   enterProject(given, ofRun?.cwd);
   const wanted = await withDeclaredFiles(ofRun === undefined ? given : withRunDefaults(given, ofRun));
   // Inherited variables can override env files, and those of the run must not override `exec --env .env.test`.
-  const hasOtherFiles =
-    given.envFiles !== null &&
-    (given.envFiles.some((file) => descriptorOf(file) !== null) ||
-      !isDeepStrictEqual(
-        given.envFiles.map((file) => resolve(file)),
-        ofRun?.envFiles,
-      ));
+  const hasOtherFiles = given.envFiles !== null && ofRun !== undefined && !areEnvFilesOfRun(given.envFiles, ofRun);
   const inherited = { ...(!hasOtherFiles && ofRun?.variables), ...process.env };
   const variables = readEnvFiles(wanted, warn, inherited);
   if (!variables.ok) return exitCode[variables.error];

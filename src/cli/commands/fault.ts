@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises';
 import { qualifier } from '../../base/qualifier.ts';
 import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { bareShareWarning } from '../../faults/planning/bare-share.ts';
-import { flagsOf, parseFault } from '../../faults/planning/parse.ts';
+import { flagsOf, parseFault, repeatedFlagHints } from '../../faults/planning/parse.ts';
 import { type FaultCommand, faultVerbs, verbCalled } from '../../faults/table.ts';
 import { runVariable } from '../../run/variables.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
@@ -55,6 +55,7 @@ export const command = defineCommand({
 async function fault(words: readonly string[], flags: OwnValues): Promise<number> {
   const parsed = parseFault(words);
   if (!parsed.ok) return misused(`${parsed.error}\nRun clusterctl help fault for examples.`);
+  for (const hint of repeatedFlagHints(words)) complain(hint);
   const bareShare = bareShareWarning(parsed.value, words);
   if (bareShare !== null) await warnTest(bareShare);
   const target = await findSupervisor(flags);

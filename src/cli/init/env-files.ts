@@ -2,7 +2,8 @@
 import { readTextFile } from '../../base/files/text-file.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { effective, mergeEnvFiles } from '../../supervisor/env-file/merge.ts';
-import { type EnvRules, parseEnvFile } from '../../supervisor/env-file/parse.ts';
+import { parseEnvFile } from '../../supervisor/env-file/parse.ts';
+import type { EnvRules } from '../../supervisor/env-file/rules.ts';
 
 /** The files that Rails, Next.js and similar frameworks load during development. The first wins. */
 export const dotenvFiles = ['.env.development.local', '.env.local', '.env.development', '.env'];

@@ -50,7 +50,12 @@ const effects = [
 const sizePattern = /^\d+(?::\d+)?$/;
 
 export const callFlags = {
-  link: { takes: 'value', valueName: 'LINK', summary: 'A>B for the calls of A to B, A=B for those of both' },
+  link: {
+    takes: 'value',
+    isRepeatable: true,
+    valueName: 'LINK',
+    summary: 'A>B for the calls of A to B, A=B for those of both',
+  },
   match: { takes: 'value', valueName: 'TEXT', summary: 'Only calls whose label contains this' },
   label: { takes: 'value', valueName: 'LABEL', summary: 'Only calls with exactly this label' },
   follows: { takes: 'value', valueName: 'LABEL', summary: 'Only calls right after one with this label' },

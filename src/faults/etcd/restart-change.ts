@@ -35,7 +35,12 @@ export function defineRestartFault<C extends Command & RestartChange>(
     ...kind,
     family: 'process',
     flags: {
-      env: { takes: 'value', valueName: 'KEY=VALUE', summary: 'Set a variable for this and all later starts' },
+      env: {
+        takes: 'value',
+        isRepeatable: true,
+        valueName: 'KEY=VALUE',
+        summary: 'Set a variable for this and all later starts',
+      },
       'etcd-version': {
         takes: 'value',
         valueName: 'VERSION',

@@ -44,7 +44,7 @@ export const elect: FaultKind<ElectCommand> = {
   example: 'elect follower',
   operands: 'targets',
   flags: {
-    voters: { takes: 'value', valueName: 'NAMES', summary: 'The only members that it can ask' },
+    voters: { takes: 'value', isRepeatable: true, valueName: 'NAMES', summary: 'The only members that it can ask' },
     'hold-votes': { summary: 'End before the votes arrive; for use under partition --only' },
     'election-timeout': { takes: 'value', valueName: 'TIME', summary: "The cluster's timeout (default: measured)" },
   },

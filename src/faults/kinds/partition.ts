@@ -81,6 +81,7 @@ const shapeFlags: Flags = {
   link: scopeFlags.link,
   only: {
     takes: 'value',
+    isRepeatable: true,
     valueName: 'LINKS',
     summary: 'Keep only these links of a cluster open, or none; replaces the last --only',
   },

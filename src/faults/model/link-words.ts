@@ -27,9 +27,9 @@ export interface LinkScope {
 }
 
 export const scopeFlags = {
-  link: { takes: 'value', valueName: 'LINK', summary: 'A>B for one direction, A=B for both' },
+  link: { takes: 'value', isRepeatable: true, valueName: 'LINK', summary: 'A>B for one direction, A=B for both' },
   member: { takes: 'value', valueName: 'NAME', summary: 'All links of this process', values: 'targets' },
-  messages: { takes: 'value', valueName: 'TYPES', summary: 'Only these types of Raft messages' },
+  messages: { takes: 'value', isRepeatable: true, valueName: 'TYPES', summary: 'Only these types of Raft messages' },
 } as const satisfies Flags;
 
 export const messagesRequirement: FlagRequirement<Pick<LinkScope, 'messages'>> = {

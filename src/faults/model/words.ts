@@ -9,6 +9,8 @@ export const delayMaxMs = 60_000;
 export interface Flag {
   /** Whether the flag needs a value, or can do without. It takes none if this is absent. */
   readonly takes?: 'value' | 'optional';
+  /** Present if the values of a repeated flag add up. Otherwise the last value wins, or the verb refuses a second value. */
+  readonly isRepeatable?: true;
   /** The value's placeholder in the help, such as TIME. */
   readonly valueName?: string;
   /** What completion says about the flag. */

@@ -1,4 +1,6 @@
 /** Parses and formats the arguments of a fault, such as `partition --isolate leader`. Pure. */
+import type { Hint } from '../../base/qualifier.ts';
+import { repeatedFlagHint } from '../../base/repeated-flag.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
 import type { Verb } from '../model/kind.ts';
@@ -46,6 +48,18 @@ export function parseFault([first, ...rest]: readonly string[]): Result<FaultCom
   }
   const nested = nestedFault(command);
   return nested.ok ? ok(command) : nested;
+}
+
+/** Returns a hint for each flag of a valid command that has lost a value, as `--for` in `--for 1s --for 2s`. */
+export function repeatedFlagHints([first, ...rest]: readonly string[]): readonly Hint[] {
+  const verb = verbCalled(first);
+  if (verb === undefined) return [];
+  const flags = flagsOf(verb);
+  const words = splitWords(verb.type, flags, rest);
+  if (!words.ok) return [];
+  return [...words.value.flags]
+    .filter(([name, values]) => flags[name]?.isRepeatable !== true && new Set(values).size > 1)
+    .map(([name]) => repeatedFlagHint(`--${name}`));
 }
 
 /** Returns the fault that a command sets off at a call of `caller`, or null if it sets off none. */

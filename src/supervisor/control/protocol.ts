@@ -22,7 +22,7 @@ import type { Qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { DashboardConfig } from '../config/settings.ts';
-import type { EnvRules } from '../env-file/parse.ts';
+import type { EnvFileLists, EnvRules } from '../env-file/rules.ts';
 import { instancesMax } from '../formation.ts';
 import type { ObservationDelta } from '../observe/delta.ts';
 import type { FaultFacts, Observation, RunEvent, ServiceFacts, UndeclaredAddress } from '../observe/model.ts';
@@ -78,8 +78,11 @@ export interface RunEnvironment {
   readonly procfile: string | null;
   /** False if the run reads no settings file. */
   readonly config: string | false | null;
+  /** In the order in which `envRules` read them. */
   readonly envFiles: readonly string[] | null;
   readonly envRules: EnvRules;
+  /** What `--env` and `--env-rules` have said, or null where the settings decide. Absent in 0.10.0 and earlier. */
+  readonly envFlags?: { readonly files: EnvFileLists | null; readonly rules: EnvRules | null };
   readonly stateDir: string;
   /** The bytes of the files that are pipes, in base64, by their paths. Absent if there are none. */
   readonly pipes?: Readonly<Record<string, string>>;

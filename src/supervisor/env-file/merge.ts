@@ -1,6 +1,7 @@
 /** Merges the variables of several `.env` files with the environment. Pure. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import type { Assignment, EnvFile, EnvRules } from './parse.ts';
+import type { Assignment, EnvFile } from './parse.ts';
+import type { EnvRules } from './rules.ts';
 import { protect, type Templates } from './template.ts';
 
 /** A variable that a file sets, and whether that value is used. */

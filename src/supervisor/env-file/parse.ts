@@ -7,9 +7,8 @@ import { findUndecoded } from '../../base/decode-text.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { type Problem, severityOf } from '../../base/files/problem.ts';
 import { characters } from '../procfile/lex.ts';
+import type { EnvRules } from './rules.ts';
 import { isOurs, mentionedIn, protect, templateOf, textOf } from './template.ts';
-
-export type EnvRules = 'goreman' | 'foreman' | 'overmind';
 
 export interface Assignment {
   readonly key: string;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { type EnvRules, parseEnvFile } from '../../../src/supervisor/env-file/parse.ts';
+import { parseEnvFile } from '../../../src/supervisor/env-file/parse.ts';
+import type { EnvRules } from '../../../src/supervisor/env-file/rules.ts';
 
 const text = `A=1\nDATA=$HOME/$A\nHASH="$2b$10"\nKEPT='$HOME'\nESCAPED=\\$HOME\nEMPTY=\nB=$EMPTY\n`;
 

@@ -1,0 +1,19 @@
+/** The rules by which env files can be read, and the order of files that follows from the rules. Pure. */
+
+/** Each name is the tool whose syntax and precedence apply. */
+export const envRulesNames = ['goreman', 'foreman', 'overmind'] as const;
+
+export type EnvRules = (typeof envRulesNames)[number];
+
+export const defaultEnvRules: EnvRules = 'goreman';
+
+/** The paths of env files, with a list for each `--env`. */
+export type EnvFileLists = readonly (readonly string[])[];
+
+/**
+ * Joins the lists so that a later list wins under all rules. By goreman's rules the first file wins, so
+ * `-e a,b -e c` becomes c, a, b. By all other rules the last file wins, and the order stays.
+ */
+export function inReadingOrder(lists: EnvFileLists, rules: EnvRules): readonly string[] {
+  return (rules === 'goreman' ? lists.toReversed() : lists).flat();
+}
