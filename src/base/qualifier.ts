@@ -432,6 +432,18 @@ const table = {
     meaning: 'a flag, or a setting of `.goreman`, `.foreman` or overmind, has no effect',
     remedy: 'remove the flag or the setting',
   },
+  'literal-reference': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'a reference or a command after a `$` in [an env file](env-files.md) reaches the processes as text',
+    remedy: 'set `envRules: compose` if the message says so, write the value itself, or put it in single quotes',
+  },
+  'ignored-env-text': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: "by Compose's rules, a name without a value or a value without a name in an env file sets no variable",
+    remedy: 'write `KEY=value`, or quote the whole value',
+  },
   'repeated-flag': {
     level: 'hint',
     meaning: 'a flag that takes one value is given several times, so only its last value is used',

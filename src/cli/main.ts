@@ -62,18 +62,14 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   if (read?.ok === false) return read.error;
   const ofFiles = read?.value ?? resolveSettings(line.given, []);
   const from = process.cwd();
-  const { basedir, 'env-rules': rules } = valuesOf(fileFlags, ofFiles.given);
+  const { basedir } = valuesOf(fileFlags, ofFiles.given);
   if (hasProject && basedir !== null && basedir !== '') process.chdir(basedir);
-  const settled =
-    'env-rules' in command.flags && rules === 'overmind'
-      ? await withOvermind(line.given, ofFiles, report)
-      : ok(ofFiles);
+  const mode = command.supervises === true ? 'read' : 'peek';
+  const settled = 'env-rules' in command.flags ? await withOvermind(line.given, ofFiles, mode, report) : ok(ofFiles);
   if (!settled.ok) return settled.error;
   const { given, settings } = settled.value;
   const fileDefaults =
-    'procfile' in command.flags
-      ? await withDeclaredProcfile(settled.value, command.supervises === true ? 'read' : 'peek')
-      : settled.value.fileDefaults;
+    'procfile' in command.flags ? await withDeclaredProcfile(settled.value, mode) : settled.value.fileDefaults;
   const flags = valuesOf(command.flags, given, fileDefaults);
   if (process.env[detachedVariable] === undefined) for (const warning of flagWarnings(line, flags)) report(warning);
   const code = await command.run({ words, flags, typed: line.typed, from, settings, hints, commands });

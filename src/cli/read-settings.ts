@@ -55,14 +55,24 @@ export async function withSettingsFiles(given: Given, report: Report): Promise<R
   return ok(resolveSettings(given, found));
 }
 
-/** Adds the OVERMIND_ variables, which override the settings files. Call this in `--basedir`. */
-export async function withOvermind(typed: Given, settled: Settled, report: Report): Promise<Result<Settled, number>> {
+/**
+ * Under overmind's rules, adds the OVERMIND_ variables, which override the settings files. Call this in `--basedir`.
+ * `mode` is that of `withDeclaredProcfile`.
+ */
+export async function withOvermind(
+  typed: Given,
+  settled: Settled,
+  mode: 'read' | 'peek',
+  report: Report,
+): Promise<Result<Settled, number>> {
+  const options = runOptions(valuesOf(fileFlags, settled.given, settled.fileDefaults));
+  const envRules = options.envRules ?? (await withDeclaredFiles(options, mode)).envRules;
+  if (envRules !== 'overmind') return ok(settled);
   const [{ readEnvFiles }, { overmindSettings }] = [
     await import('../run/read-env.ts'),
     await import('./overmind-settings.ts'),
   ];
-  const options = runOptions(valuesOf(fileFlags, settled.given, settled.fileDefaults));
-  const variables = readEnvFiles(options, () => {}); // the command reads them again, and says what is wrong
+  const variables = readEnvFiles({ ...options, envRules }, () => {}); // the command reads them again, and says what is wrong
   const { settings, problems } = overmindSettings(variables.ok ? variables.value : [], process.env);
   // The parent of a detached run would say the same.
   if (process.env[detachedVariable] === undefined) reportProblems(problems, report);

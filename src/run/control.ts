@@ -196,7 +196,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         return { ok: true, status: status(), observation };
       }
       if (request.command === 'environment')
-        return { ok: true, status: status(), environment: runEnvironment(run.options) };
+        return { ok: true, status: status(), environment: await runEnvironment(run.options) };
       if (request.command === 'waited') {
         run.onWaited(request);
         return { ok: true, status: status() };

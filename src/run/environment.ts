@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { descriptorOf, pipedFiles } from '../base/files/piped-files.ts';
 import type { RunEnvironment } from '../supervisor/control/protocol.ts';
 import { defaultEnvRules, type EnvFileLists, inReadingOrder } from '../supervisor/env-file/rules.ts';
+import { withDeclaredFiles } from './declared-files.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
 
 /** Variables that describe the terminal, login session or launcher of the supervisor, and are wrong elsewhere. */
@@ -11,10 +12,10 @@ const sessionVariable =
   /^(?:CLUSTERCTL_(?:INSTANCE|ENDPOINTS|PORT_.*)|PORT|PS|PWD|OLDPWD|SHLVL|_|TERM|COLORTERM|COLUMNS|LINES|NO_COLOR|FORCE_COLOR|STY|TMUX|GPG_TTY)$|^(?:TERM|TMUX|SSH|VSCODE|npm)_/;
 
 /** Call this in the supervisor's process. */
-export function runEnvironment(options: RunOptions): RunEnvironment {
+export async function runEnvironment(options: RunOptions): Promise<RunEnvironment> {
   const { procfile, config, envFiles, envRules } = options;
   const files = envFiles === null ? null : absoluteLists(envFiles);
-  const rules = envRules ?? defaultEnvRules;
+  const rules = (await withDeclaredFiles(options, 'peek')).envRules ?? defaultEnvRules;
   const pipes = pipedFiles();
   return {
     cwd: process.cwd(),

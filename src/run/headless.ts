@@ -12,7 +12,6 @@ import { openRun } from './open-run.ts';
 import { defaultOptions, type RunOptions } from './options.ts';
 import { planRun } from './plan.ts';
 import { configFile } from './read-config.ts';
-import { readEnvFiles } from './read-env.ts';
 import type { Refusal, Report } from './report.ts';
 import type { Run } from './run.ts';
 
@@ -91,10 +90,9 @@ export function noOutput(): Output {
  */
 function besideProject(options: RunOptions): RunOptions {
   const isTrusted = checkTrust(configFile(options), options).ok;
-  const { ok: isReadable } = readEnvFiles(options, () => {});
   return {
     ...options,
-    envFiles: isReadable ? options.envFiles : [],
+    skipsBrokenDotenv: true,
     config: isTrusted ? options.config : false,
   };
 }

@@ -39,6 +39,8 @@ export interface RunOptions {
   readonly config: string | false | null;
   /** The env files. The default is `.env`, if there is one. */
   readonly envFiles: EnvFileLists | null;
+  /** Whether a `.env` that nobody has named is left out if it is invalid or not trusted. */
+  readonly skipsBrokenDotenv?: true;
   /** Whose rules apply to env files and to PORT. The default is the setting `envRules`, or else goreman's rules. */
   readonly envRules: EnvRules | null;
   /** The PORT of the first entry. A plan with `auto` has placeholder ports until `withAutoPorts` replaces them. */

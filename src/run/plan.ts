@@ -26,7 +26,7 @@ import {
   withBasePort,
 } from './planned-specs.ts';
 import { processSettings } from './process-settings.ts';
-import { configFile, type Reader, readConfig, withSharedTemplates } from './read-config.ts';
+import { configFile, type Reader, readConfig, withEnvRules, withSharedTemplates } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
 import type { RemoteSettings } from './remote-settings.ts';
 import { type Refusal, reportAll } from './report.ts';
@@ -63,7 +63,10 @@ export async function readPlan(
   reader: Reader,
   scaled?: Scaled,
 ): Promise<Result<RunPlan, Refusal>> {
-  const variables = readEnvFiles(await withDeclaredFiles(options), reader.report);
+  const declared = await withDeclaredFiles(options);
+  if (options.skipsBrokenDotenv && declared.envFiles === null && !readEnvFiles(declared, () => {}).ok)
+    return readPlan({ ...options, envFiles: [] }, reader, scaled);
+  const variables = readEnvFiles(declared, reader.report, { environment: reader.environment ?? process.env });
   if (!variables.ok) return variables;
   const release = releaseEnvOf(options);
   if (!release.ok) {
@@ -104,7 +107,7 @@ export async function planWithConfig(
   reader: Reader,
   scaled?: Scaled,
 ): Promise<Result<Pick<RunPlan, 'options' | 'planned' | 'config'>, Refusal>> {
-  const read = await readConfig(wanted, reader);
+  const read = await readConfig(wanted, reader, shared);
   if (!read.ok) return read;
   const config = withSharedTemplates(read.value.config, shared);
   const named = {
@@ -113,7 +116,7 @@ export async function planWithConfig(
   };
   const options = wanted.withDependencies === true ? addDependencies(named, config, scaled) : named;
   const added = effective(shared);
-  reportAll(unusedPortWarnings(wanted, shared), reader.report);
+  reportAll(unusedPortWarnings(withEnvRules(wanted, config), shared), reader.report);
   const planned = planAll(options, added, reader.report, config, scaled);
   if (!planned.ok) return planned;
   const { entries, specs, all, application } = planned.value;

@@ -28,6 +28,7 @@ import type { Entry } from '../supervisor/procfile/parse.ts';
 import { planApplication } from './application.ts';
 import { checkTrust } from './file-trust.ts';
 import { defaultBasePort, procfileOf, type RunOptions, stateDirOf } from './options.ts';
+import { withEnvRules } from './read-config.ts';
 import { readProcfile } from './read-procfile.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
 
@@ -218,17 +219,14 @@ function chosenMembers(
 }
 
 /** Returns options with a base port: their own, or else that of the files. `added` are the variables of env files. */
-export function withBasePort(
-  options: RunOptions,
-  { basePort }: Config,
-  added: Readonly<Record<string, string>>,
-): RunOptions {
+export function withBasePort(options: RunOptions, config: Config, added: Readonly<Record<string, string>>): RunOptions {
+  const { basePort } = config;
   if (options.basePort !== null) return options;
   if (basePort === 'none')
     return { ...options, basePort: defaultBasePort, setPorts: options.setPorts && options.isIsolated };
   // `auto` overrides PORT in an env file, which tends to be the same in every checkout.
   if (basePort === 'auto') return { ...options, basePort };
-  return { ...options, basePort: basePortIn(options, added) ?? basePort ?? defaultBasePort };
+  return { ...options, basePort: basePortIn(withEnvRules(options, config), added) ?? basePort ?? defaultBasePort };
 }
 
 function firstPortOf(options: RunOptions, added: Readonly<Record<string, string>>): number {

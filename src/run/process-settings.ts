@@ -55,7 +55,10 @@ export function processSettings(spec: Instance, config: Config, options: RunOpti
 
 /** Expands the `env` setting against the environment `base`. Only `$CLUSTERCTL_…` stays unexpanded. */
 export function settingsEnv({ env }: Settings, base: EnvironmentVariables): Templates {
-  const own = extended(env, (name) => protect(base[name] ?? ''));
+  const own = extended(env, (name) => {
+    const value = Object.hasOwn(base, name) ? base[name] : undefined;
+    return value === undefined ? undefined : protect(value);
+  });
   const ports = Object.entries({ ...base, ...filledIn(own, {}) }).filter(([name]) => name.startsWith('PORT'));
   return withValues(own, Object.fromEntries(ports));
 }

@@ -1,7 +1,8 @@
 /** Reads the `clusterctl.yaml` that the user means, and says what is wrong with it. */
 
 import { existsSync } from 'node:fs';
-import { dirname, isAbsolute, join } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { descriptorOf, type PipeWait, peekProjectFile, readProjectFile } from '../base/files/piped-files.ts';
 import { yamlBytesMax } from '../base/files/text-file.ts';
 import { qualifier } from '../base/qualifier.ts';
@@ -11,11 +12,12 @@ import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
 import type { Settings } from '../supervisor/config/setting-table.ts';
 import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { effectiveTemplates, type Variable } from '../supervisor/env-file/merge.ts';
-import { isOurs, mergeTemplates } from '../supervisor/env-file/template.ts';
+import type { EnvRules } from '../supervisor/env-file/rules.ts';
+import { mergeTemplates } from '../supervisor/env-file/template.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { checkTrust } from './file-trust.ts';
 import { procfileLocation, type RunOptions } from './options.ts';
-import { readEnvFiles } from './read-env.ts';
+import { readOwnEnvFiles } from './read-env.ts';
 import { procfilesIn } from './read-procfile.ts';
 import { type Refusal, type Report, reportProblems } from './report.ts';
 
@@ -44,6 +46,8 @@ export function configFolder(options: ConfigChoice): string {
 export interface Reader {
   readonly report: Report;
   readonly checkKeys: CheckKeys;
+  /** What the processes inherit. The default is the environment of this process. */
+  readonly environment?: EnvironmentVariables;
   /** How to wait for files that are pipes. By default, for as long as it takes. */
   readonly pipes?: Omit<PipeWait, 'say'>;
 }
@@ -55,11 +59,16 @@ export interface ReadConfig {
   fits(known: KnownProcesses | null): boolean;
 }
 
-/** Returns an empty config if there is no file. */
+/**
+ * Returns an empty config if there is no file. `shared` are the variables of the shared env files, which an `envFile` may
+ * refer to. If the caller has not read those files, an `envFile` with errors is skipped.
+ */
 export async function readConfig(
   options: ConfigChoice & Pick<RunOptions, 'envRules'>,
-  { report, checkKeys }: Reader,
+  reader: Reader,
+  shared: readonly Variable[] | null = null,
 ): Promise<Result<ReadConfig, Refusal>> {
+  const { report, checkKeys } = reader;
   const file = configFile(options);
   if (options.config === false || (options.config === null && !existsSync(file)))
     return ok({ config: emptyConfig, fits: () => true });
@@ -92,8 +101,16 @@ export async function readConfig(
     reportProblems(found, report);
     return found.length === 0;
   };
-  const completed = withEnvFiles(config, options, report);
+  const completed = withEnvFiles(config, withEnvRules(options, config), reader, shared);
   return completed.ok ? ok({ config: completed.value, fits }) : completed;
+}
+
+/** Returns the options with the rules of the setting `envRules`, unless the options have their own. */
+export function withEnvRules<Options extends Pick<RunOptions, 'envRules'>>(
+  options: Options,
+  { envRules }: { readonly envRules?: EnvRules | undefined },
+): Options {
+  return { ...options, envRules: options.envRules ?? envRules ?? null };
 }
 
 /** Returns the paths of the env files that some settings name, without the optional ones that are missing. */
@@ -120,13 +137,16 @@ function withFileVariables(settings: Settings, variables: readonly Variable[]): 
 function withEnvFiles(
   config: Config,
   options: Parameters<typeof readConfig>[0],
-  report: Report,
+  { report, environment = process.env }: Reader,
+  shared: readonly Variable[] | null,
 ): Result<Config, Refusal> {
+  const checked = new Set([...new Set(shared?.map(({ file }) => file))].map((file) => resolve(file)));
   const complete = (settings: Settings): Result<Settings, Refusal> => {
     if (settings.envFiles.length === 0) return ok(settings);
     const envFiles = [ownEnvFiles(settings, options)];
-    const read = readEnvFiles({ ...options, envFiles }, report, {}, (name, key) => name === key || isOurs(name));
-    return read.ok ? ok(withFileVariables(settings, read.value)) : read;
+    const read = readOwnEnvFiles({ ...options, envFiles }, shared ?? [], report, { environment, checked });
+    if (!read.ok) return shared === null ? ok(settings) : read;
+    return ok(withFileVariables(settings, read.value));
   };
   const defaults = complete(config.defaults);
   if (!defaults.ok) return defaults;

@@ -8,15 +8,24 @@ import { errnoCode } from '../base/go/errno.ts';
 import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
-import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
-import { type EnvFile, type IsDeferred, parseEnvFile } from '../supervisor/env-file/parse.ts';
+import { expandedByCompose, literalWarnings } from '../supervisor/env-file/literals.ts';
+import { effectiveTemplates, mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
+import type { Assignment, EnvFile, IsDeferred, Surroundings } from '../supervisor/env-file/model.ts';
+import { overmindVariables, parseEnvFile } from '../supervisor/env-file/parse.ts';
 import { defaultEnvRules, inReadingOrder } from '../supervisor/env-file/rules.ts';
+import { isOurs, protect } from '../supervisor/env-file/template.ts';
 import { checkTrust } from './file-trust.ts';
 import type { RunOptions } from './options.ts';
 import { type Refusal, type Report, reportProblems } from './report.ts';
 
 /** The options that name the files, and those on which trust in them depends. */
 export type EnvChoice = Pick<RunOptions, 'envFiles' | 'envRules' | 'members' | 'procfile'>;
+
+interface WantedFile {
+  readonly name: string;
+  /** Whether a flag or a setting names the file. */
+  readonly isNamed: boolean;
+}
 
 /** This file may be missing, but a file that the user names may not. A folder of this name belongs to another program, such as a venv. */
 const defaultFile = '.env';
@@ -27,41 +36,88 @@ export function envFilesOf({ envFiles, envRules }: Pick<RunOptions, 'envFiles' |
   return inReadingOrder(envFiles ?? [[defaultFile]], envRules ?? defaultEnvRules);
 }
 
-/** Returns every variable of every file, in order. `environment` is what their values are added to. */
+/** How a set of env files is read. The defaults are those for the files that all processes share. */
+interface EnvReading extends Partial<Omit<Surroundings, 'earlier'>> {
+  /** The absolute paths of the files whose literal references the user has been told of. Reading adds to the set. */
+  readonly checked?: Set<string>;
+}
+
+/** Returns every variable of every file, in order. By default, their values are added to the environment of this process. */
 export function readEnvFiles(
   options: EnvChoice,
   report: Report,
-  environment: EnvironmentVariables = process.env,
-  isDeferred?: IsDeferred,
+  { checked = new Set(), environment = process.env, ...others }: EnvReading = {},
 ): Result<readonly Variable[], Refusal> {
   const rules = options.envRules ?? defaultEnvRules;
   if (rules !== 'overmind' && options.members === null && options.envFiles === null && existsSync(overmindFile))
     report(qualifier('ignored-file', `${overmindFile} is ignored: --env-rules overmind reads it`));
   const files: EnvFile[] = [];
-  const known = { ...environment };
-  for (const { name, isNamed } of wantedFiles(options, known)) {
-    const trust = isNamed ? null : checkTrust(name, options);
-    if (trust?.ok === false) {
-      report(`${trust.error}${name === defaultFile ? ', or name the file with --env' : ''}`);
-      return err('failed');
-    }
-    let text: string;
-    try {
-      text = readProjectFile(name).text;
-    } catch (error) {
-      if (!isNamed && ['ENOENT', 'EISDIR'].includes(errnoCode(error) ?? '')) continue;
-      report(`${name}: cannot read this env file: ${reasonOf(error)}`);
-      return err('failed');
-    }
-    const file = parseEnvFile(name, text, rules, known, isDeferred);
+  const withLiterals: { readonly file: EnvFile; readonly expanded: readonly Assignment[] }[] = [];
+  const around = { ...others, environment, earlier: files };
+  for (const wanted of wantedFiles(options, () => overmindVariables(around))) {
+    const text = readEnvText(wanted, options, report);
+    if (!text.ok) return text;
+    if (text.value === null) continue;
+    const file = parseEnvFile(wanted.name, text.value, rules, around);
+    if (!checked.has(resolve(wanted.name)) && file.assignments.some(({ literal }) => literal !== undefined))
+      withLiterals.push({ file, expanded: expandedByCompose(file, parseEnvFile('', text.value, 'compose', around)) });
+    checked.add(resolve(wanted.name));
     files.push(file);
-    for (const { key, value } of file.assignments) known[key] = value;
   }
-  const problems = files.flatMap((file) => file.problems);
+
+  const variables = mergeEnvFiles(files, environment, rules);
+  const used = new Set(
+    variables.flatMap(({ file, line, shadowedBy }) => (shadowedBy === null ? `${file}:${line}` : [])),
+  );
+  const literals = withLiterals.flatMap(({ file, expanded }) =>
+    literalWarnings(
+      file,
+      expanded.filter(({ line }) => used.has(`${file.file}:${line}`)),
+    ),
+  );
+  const problems = [...literals, ...files.flatMap((file) => file.problems)];
   const errors = problems.filter((problem) => problem.severity === 'error');
   // Many warnings must not push the errors off the screen.
   reportProblems([...errors, ...problems.filter((problem) => problem.severity === 'warning')], report);
-  return errors.length > 0 ? err('usage') : ok(mergeEnvFiles(files, environment, rules));
+  return errors.length > 0 ? err('usage') : ok(variables);
+}
+
+/**
+ * Reads the `envFile`s of a process. They override the environment and the `shared` variables, and a variable may extend
+ * itself.
+ */
+export function readOwnEnvFiles(
+  options: EnvChoice,
+  shared: readonly Variable[],
+  report: Report,
+  { environment = process.env, checked = new Set() }: Pick<EnvReading, 'environment' | 'checked'> = {},
+): Result<readonly Variable[], Refusal> {
+  const inherited = Object.entries(environment).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, protect(value)]],
+  );
+  const overridden = { ...Object.fromEntries(inherited), ...effectiveTemplates(shared) };
+  const isDeferred: IsDeferred = (name, key) => name === key || isOurs(name);
+  return readEnvFiles(options, report, { environment: {}, overridden, isDeferred, checked });
+}
+
+/** Returns null if a file that may be missing is missing. */
+function readEnvText(
+  { name, isNamed }: WantedFile,
+  options: EnvChoice,
+  report: Report,
+): Result<string | null, Refusal> {
+  const trust = isNamed ? null : checkTrust(name, options);
+  if (trust?.ok === false) {
+    report(`${trust.error}${name === defaultFile ? ', or name the file with --env' : ''}`);
+    return err('failed');
+  }
+  try {
+    return ok(readProjectFile(name).text);
+  } catch (error) {
+    if (!isNamed && ['ENOENT', 'EISDIR'].includes(errnoCode(error) ?? '')) return ok(null);
+    report(`${name}: cannot read this env file: ${reasonOf(error)}`);
+    return err('failed');
+  }
 }
 
 /**
@@ -84,17 +140,14 @@ export function unusedPathWarnings(
   ];
 }
 
-/** Yields the files to read. By overmind's rules a file may choose later ones, so `known` has to get its variables before the next is taken. */
-function* wantedFiles(
-  options: EnvChoice,
-  known: EnvironmentVariables,
-): Generator<{ readonly name: string; readonly isNamed: boolean }> {
+/** Yields the files to read. By overmind's rules a file may choose later ones, so `known` returns the variables so far. */
+function* wantedFiles(options: EnvChoice, known: () => EnvironmentVariables): Generator<WantedFile> {
   const usual = envFilesOf(options).map((name) => ({ name, isNamed: options.envFiles !== null }));
   if (options.envRules !== 'overmind') return yield* usual;
-  const home = known['HOME'] ?? '';
+  const home = known()['HOME'] ?? '';
   if (home !== '' && resolve(home) !== process.cwd()) yield { name: join(home, overmindFile), isNamed: false };
   yield { name: overmindFile, isNamed: false };
-  if (options.envFiles !== null || known['OVERMIND_SKIP_ENV'] === undefined) yield* usual;
+  if (options.envFiles !== null || known()['OVERMIND_SKIP_ENV'] === undefined) yield* usual;
   // overmind skips those that are missing, such as a .env.local that only some developers have.
-  for (const name of (known['OVERMIND_ENV'] ?? '').split(',')) if (name !== '') yield { name, isNamed: false };
+  for (const name of (known()['OVERMIND_ENV'] ?? '').split(',')) if (name !== '') yield { name, isNamed: false };
 }

@@ -10,6 +10,7 @@ import type { Relay } from '../faults/links/relay.ts';
 import { relayHost } from '../faults/proxy/link-policy.ts';
 import type { Config } from '../supervisor/config/settings.ts';
 import { effective } from '../supervisor/env-file/merge.ts';
+import type { EnvRules } from '../supervisor/env-file/rules.ts';
 import { filledIn } from '../supervisor/env-file/template.ts';
 import type { Address } from '../supervisor/participant.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -24,7 +25,7 @@ import {
 import type { RunOptions } from './options.ts';
 import type { Planned } from './planned-specs.ts';
 import { processSettings, settingsEnv } from './process-settings.ts';
-import { configFile } from './read-config.ts';
+import { configFile, withEnvRules } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
 import type { Refusal, Report } from './report.ts';
 
@@ -41,11 +42,13 @@ export function planServices(
     ...filledIn(settingsEnv(processSettings(spec, config, options).all, environment), {}),
     ...(spec === planned.application && options.application?.env),
   }));
+  const envRules: EnvRules = withEnvRules(options, config).envRules === 'compose' ? 'compose' : 'goreman';
   const services: Service[] = [];
   for (const setting of config.services) {
     const envFiles = setting.envFiles.map((path) => resolve(dirname(file), path)).filter((path) => existsSync(path));
-    // By goreman's rules, the first file wins.
-    const variables = readEnvFiles({ ...options, envFiles: [envFiles], envRules: 'goreman' }, report, environment);
+    // The first file wins. The application loads these files itself, so their literal references reach no process.
+    const choice = { ...options, envFiles: envFiles.map((path) => [path]).toReversed(), envRules };
+    const variables = readEnvFiles(choice, report, { environment, checked: new Set(envFiles) });
     if (!variables.ok) return variables;
     const service = resolveService(setting, environments, effective(variables.value), services);
     if (!service.ok) {

@@ -1,11 +1,10 @@
 /** Finds out why a variable that a restart sets with `--env` cannot have the effect that its user expects. */
 import type { Variable } from '../supervisor/env-file/merge.ts';
-import { isOurs } from '../supervisor/env-file/template.ts';
 import { missingVariables } from '../supervisor/process/missing-variables.ts';
 import type { RunPlan } from './plan.ts';
 import { processSettings } from './process-settings.ts';
-import { ownEnvFiles } from './read-config.ts';
-import { readEnvFiles } from './read-env.ts';
+import { ownEnvFiles, withEnvRules } from './read-config.ts';
+import { readOwnEnvFiles } from './read-env.ts';
 import { assignedBy } from './unset-variables.ts';
 
 /**
@@ -23,7 +22,8 @@ export async function unreachedVariables(
   if (spec === undefined) return [];
   const envFiles = ownEnvFiles(processSettings(spec, config, options).all, options);
   // The start of the run has reported the problems of these files.
-  const own = envFiles.length === 0 ? null : readEnvFiles({ ...options, envFiles: [envFiles] }, () => {}, {}, isOurs);
+  const choice = { ...withEnvRules(options, config), envFiles: [envFiles] };
+  const own = envFiles.length === 0 ? null : readOwnEnvFiles(choice, plan.fileVariables, () => {});
   const variables = [...plan.fileVariables, ...(own?.ok ? own.value : [])];
   return obstaclesOf(spec, variables, keys, await missingVariables(pid, keys));
 }

@@ -1,7 +1,7 @@
 /** Finds the variables of clusterctl that a process mentions although they have no value, which usually means a misspelt name. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { suggest } from '../base/suggest.ts';
-import { isOurs, mentionedIn, type Templates } from '../supervisor/env-file/template.ts';
+import { isOurs, mentionedIn, neededBy, type Templates } from '../supervisor/env-file/template.ts';
 import { tagVariable } from '../supervisor/process/scan.ts';
 
 /** An instance gets these only when it starts, the second one only in a scenario. */
@@ -11,7 +11,9 @@ const givenAtStart = [tagVariable, 'CLUSTERCTL_HISTORY'];
 export function unsetVariables(line: string, templates: Templates, env: EnvironmentVariables): readonly string[] {
   const mentions = [
     ...readByShell(line).map((name) => ({ name, place: 'the command' })),
-    ...Object.entries(templates).flatMap(([place, template]) => mentionedIn(template).map((name) => ({ name, place }))),
+    ...Object.entries(templates).flatMap(([place, template]) =>
+      neededBy(template, env).map((name) => ({ name, place })),
+    ),
   ];
   const sentences = mentions
     .filter(({ name }) => isOurs(name) && env[name] === undefined && !givenAtStart.includes(name))

@@ -171,6 +171,7 @@ const producers: Readonly<Record<string, string>> = {
   'e2e/run/sharing.slow': 'unseen-data stray-etcdctl reaches-development',
   'library/warnings': 'unknown-option no-effect-yet',
   'run/container-check': 'taken-over',
+  'run/env-rules': 'literal-reference ignored-env-text',
   'run/qualifier-causes':
     'changes-data bypassed-cluster port-in-use other-run ignored-file procfile-line env-line unset-variable ' +
     'ignored-setting missing-program missing-member not-saved no-control no-tracer http-proxy relay-error no-tap ' +

@@ -101,7 +101,7 @@ describe('completion', () => {
     ],
     [
       ['start', '--env-rules', ''],
-      ['words', 'goreman', 'foreman', 'overmind'],
+      ['words', 'goreman', 'foreman', 'overmind', 'compose'],
     ],
     [['start', '--grace', ''], ['words']],
     [

@@ -13,7 +13,7 @@ it.each<[string, EnvRules, number]>([
   ['HOME=/elsewhere', 'goreman', 0],
 ])('%s by the rules of %s gets %i warnings', (text, rules, count) => {
   const environment = { PATH: '/usr/bin', HOME: '/home' };
-  const variables = mergeEnvFiles([parseEnvFile('.env', text, rules, environment)], environment, rules);
+  const variables = mergeEnvFiles([parseEnvFile('.env', text, rules, { environment })], environment, rules);
   expect(unusedPathWarnings(variables, [], environment.PATH)).toHaveLength(count);
 });
 
@@ -22,7 +22,11 @@ it.each([
   ['other.env', 1],
 ])('a PATH in .env, with %s as the envFile of a process, gets %i warnings', (ownFile, count) => {
   const environment = { PATH: '/usr/bin' };
-  const variables = mergeEnvFiles([parseEnvFile('.env', 'PATH=/opt', 'goreman', environment)], environment, 'goreman');
+  const variables = mergeEnvFiles(
+    [parseEnvFile('.env', 'PATH=/opt', 'goreman', { environment })],
+    environment,
+    'goreman',
+  );
   expect(unusedPathWarnings(variables, [ownFile], environment.PATH)).toHaveLength(count);
 });
 

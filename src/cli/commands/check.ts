@@ -50,7 +50,7 @@ export const command = defineCommand({
   },
   ignores(_, { portable, platform }) {
     if (platform) return { form: 'check --platform', flags: projectFlagNames };
-    return portable ? { form: 'check --portable', flags: ['config', 'formation', 'set-ports'] } : null;
+    return portable ? { form: 'check --portable', flags: ['formation', 'set-ports'] } : null;
   },
   async run({ flags }) {
     if (flags.platform) return (await import('./check-platform.ts')).checkPlatform(flags);

@@ -10,7 +10,7 @@ import { basePortIn } from '../../run/planned-specs.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { configFile } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
-import { effective, type Variable } from '../../supervisor/env-file/merge.ts';
+import { effective, effectiveTemplates, type Variable } from '../../supervisor/env-file/merge.ts';
 import { textOf } from '../../supervisor/env-file/template.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand } from '../command.ts';
@@ -32,16 +32,14 @@ export const command = defineCommand({
   example: 'clusterctl env --explain',
   flags: ownFlags,
   ignores(_, { explain }) {
-    const flags = [
-      'config',
-      ...Object.keys(explained).filter((name) => !(name in fileFlags)),
-    ] as (keyof typeof ownFlags)[]; // all are its keys
+    const flags = Object.keys(explained).filter((name) => !(name in fileFlags)) as (keyof typeof ownFlags)[]; // all are its keys
     return explain ? null : { form: 'env without --explain', flags };
   },
   async run({ flags, settings }) {
     const run = runOptions(flags);
     enterProject(run);
-    const read = readEnvFiles(await withDeclaredFiles(run), warn);
+    const declared = await withDeclaredFiles(run, 'read', warn);
+    const read = readEnvFiles(declared, warn);
     if (!read.ok) return exitCode[read.error];
     const variables = effective(read.value);
     if (!flags.explain)
@@ -51,7 +49,7 @@ export const command = defineCommand({
         Object.entries(variables).map(([key, value]) => `${key}=${value}`),
       );
     const ofFlags = settings.map(explainSetting);
-    const ofVariables = await explainVariables(run, read.value);
+    const ofVariables = await explainVariables({ ...run, envRules: declared.envRules }, read.value);
     return printResult(flags, { version: 1, variables, settings: ofFlags, definitions: ofVariables }, [
       ...ofFlags.map((flag) => lineOf(flag, `--${flag.name} ${flag.value}`)),
       ...ofVariables.map((variable) => lineOf(variable, `${variable.name}=${JSON.stringify(variable.value)}`)),
@@ -79,7 +77,7 @@ function explainSetting({ flag, text, file, line, beatenBy }: ExplainedSetting):
 }
 
 async function explainVariables(options: RunOptions, variables: readonly Variable[]): Promise<Definition[]> {
-  const own = await configured(options);
+  const own = await configured(options, variables);
   const config = configFile(options);
   const ofFiles = variables.map((variable) => {
     const { key, value, file, line } = variable;
@@ -115,15 +113,15 @@ interface Configured {
 }
 
 /** Returns what `clusterctl.yaml` sets, or nothing if it or the Procfile is missing or invalid. */
-async function configured(options: RunOptions): Promise<Configured[]> {
-  const plan = await planWithConfig(options, [], { report: () => {}, checkKeys: keyProblems });
+async function configured(options: RunOptions, shared: readonly Variable[]): Promise<Configured[]> {
+  const plan = await planWithConfig(options, shared, { report: () => {}, checkKeys: keyProblems });
   if (!plan.ok) return [];
   const { planned, config } = plan.value;
+  // The plan also keeps the shared variables that it fills in for each process in the settings.
+  const ofShared = effectiveTemplates(shared.filter(({ template }) => template !== undefined));
   return planned.all.flatMap((spec) =>
-    Object.entries(processSettings(spec, config, options).all.env).map(([key, value]) => ({
-      process: spec.name,
-      key,
-      value: textOf(value),
-    })),
+    Object.entries(processSettings(spec, config, options).all.env)
+      .filter(([key, template]) => template !== ofShared[key])
+      .map(([key, template]) => ({ process: spec.name, key, value: textOf(template) })),
   );
 }

@@ -83,9 +83,9 @@ export async function exec(
   // Inherited variables can override env files, and those of the run must not override `exec --env .env.test`.
   const hasOtherFiles = given.envFiles !== null && ofRun !== undefined && !areEnvFilesOfRun(given.envFiles, ofRun);
   const inherited = { ...(!hasOtherFiles && ofRun?.variables), ...process.env };
-  const variables = readEnvFiles(wanted, warn, inherited);
+  const variables = readEnvFiles(wanted, warn, { environment: inherited });
   if (!variables.ok) return exitCode[variables.error];
-  const read = await readConfig(wanted, { report: warn, checkKeys: () => [] });
+  const read = await readConfig(wanted, { report: warn, checkKeys: () => [], environment: inherited }, variables.value);
   // A broken file is an error only if the user has named it, because the command may need nothing of it.
   if (!read.ok && given.config !== null) return exitCode[read.error];
   if (!read.ok)

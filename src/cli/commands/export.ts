@@ -89,7 +89,7 @@ interface Generated {
 
 /** Plans with fixed ports, because those that are free on this machine mean nothing on another. */
 async function planExport(options: RunOptions, variables: readonly Variable[]): ReturnType<typeof planWithConfig> {
-  const reader = { report: warn, checkKeys: keyProblems };
+  const reader = { report: warn, checkKeys: keyProblems, environment: exportedEnvironment };
   const plan = await planWithConfig(options, variables, reader);
   if (!plan.ok || plan.value.options.basePort !== 'auto') return plan;
   warn(
@@ -100,6 +100,9 @@ async function planExport(options: RunOptions, variables: readonly Variable[]): 
   );
   return planWithConfig({ ...options, basePort: defaultBasePort }, variables, reader);
 }
+
+/** The init system has none of the variables of this shell, but a PATH. */
+const exportedEnvironment = { PATH: systemPath };
 
 /** Another default would give existing exports new, empty volumes. */
 const sharedProjectHint =
@@ -117,8 +120,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   if (mistake !== null) return misused(mistake);
 
   const options = await withDeclaredFiles(runOptions(flags, names));
-  // The init system has none of the variables of this shell, but a PATH.
-  const variables = readEnvFiles(options, warn, { PATH: systemPath });
+  const variables = readEnvFiles(options, warn, { environment: exportedEnvironment });
   if (!variables.ok) return exitCode[variables.error];
   const release = releaseEnvOf(options);
   if (!release.ok) return misused(release.error);

@@ -1,15 +1,78 @@
 /** Looks into the env files of a project. Values may be secrets: `init` writes only names and ports. */
-import { readTextFile } from '../../base/files/text-file.ts';
+import { existsSync } from 'node:fs';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { readProjectFile } from '../../base/files/piped-files.ts';
 import { tryOr } from '../../base/try-or.ts';
+import { expandedByCompose } from '../../supervisor/env-file/literals.ts';
 import { effective, mergeEnvFiles } from '../../supervisor/env-file/merge.ts';
+import type { EnvFile } from '../../supervisor/env-file/model.ts';
 import { parseEnvFile } from '../../supervisor/env-file/parse.ts';
-import type { EnvRules } from '../../supervisor/env-file/rules.ts';
+import { defaultEnvRules, type EnvRules } from '../../supervisor/env-file/rules.ts';
 
 /** The files that Rails, Next.js and similar frameworks load during development. The first wins. */
 export const dotenvFiles = ['.env.development.local', '.env.local', '.env.development', '.env'];
 
-/** Skips files and lines that cannot be read; `start` reports those. By the default rules, the first file wins. */
-export function variablesInFiles(files: readonly string[], rules: EnvRules = 'goreman'): Record<string, string> {
-  const parsed = files.flatMap((file) => tryOr(() => [parseEnvFile(file, readTextFile(file).text, rules)], []));
-  return effective(mergeEnvFiles(parsed, {}, rules));
+/** What a project's env files ask of the setting `envRules`. */
+interface NeededRules {
+  /** Undefined if the default rules will do. */
+  readonly envRules: 'compose' | undefined;
+  /** Lines for the user, about the values that Compose's rules change although they did not ask for those rules. */
+  readonly notes: readonly string[];
+}
+
+/** Skips files and lines that cannot be read; `start` reports those. The rules decide which file wins. */
+export function variablesInFiles(files: readonly string[], rules: EnvRules = defaultEnvRules): Record<string, string> {
+  return effective(mergeEnvFiles(parsedFiles(files, rules, {}), {}, rules));
+}
+
+/** Returns the example that the user has yet to copy to `.env`, if there is such an example. */
+export function uncopiedExample(): string | undefined {
+  return existsSync('.env')
+    ? undefined
+    : ['.env.example', '.env.sample', '.env.template'].find((file) => existsSync(file));
+}
+
+/**
+ * Chooses Compose's rules if they accept all files, and mend a line that the default rules get wrong. An example stands
+ * in for a missing `.env`.
+ */
+export function neededRules(names: readonly string[]): NeededRules {
+  const files = names.map((name) => (name === '.env' ? (uncopiedExample() ?? name) : name));
+  const underCompose = parsedFiles(files, 'compose', process.env);
+  const isRefused = underCompose.some(({ problems }) =>
+    problems.some(({ severity, code }) => severity === 'error' && code !== 'required'),
+  );
+  const compared = parsedFiles(files, defaultEnvRules, {}).map((usual, at) =>
+    comparison(usual, underCompose[at] ?? usual),
+  );
+  if (isRefused || !compared.some(({ isMended }) => isMended)) return { envRules: undefined, notes: [] };
+
+  const notes = compared
+    .filter(({ others }) => others.length > 0)
+    .map(({ file, others }) => `${file}: envRules: compose also changes ${others.join(', ')}: see clusterctl env`);
+  return { envRules: 'compose', notes };
+}
+
+/** Says whether Compose's rules mend a line of the file, and which `others` of its variables they change. */
+function comparison(usual: EnvFile, underCompose: EnvFile) {
+  const { file, assignments, problems } = usual;
+  const values = new Map(underCompose.assignments.map(({ line, value }) => [line, value]));
+  const changed = assignments.filter(({ line, value, template }) => !template && (values.get(line) ?? value) !== value);
+  const expanded = expandedByCompose(usual, underCompose);
+  const troubled = new Set([...expanded, ...problems].map(({ line }) => line));
+  const isMended =
+    expanded.length > 0 ||
+    problems.some(({ severity, line }) => severity === 'error' && values.has(line)) ||
+    changed.some(({ line }) => troubled.has(line));
+  const others = changed.filter(({ line, builtFrom }) => !troubled.has(line) && builtFrom === undefined);
+  return { file, isMended, others: others.map(({ key }) => key) };
+}
+
+function parsedFiles(names: readonly string[], rules: EnvRules, environment: EnvironmentVariables): readonly EnvFile[] {
+  const files: EnvFile[] = [];
+  for (const name of names) {
+    const text = tryOr(() => readProjectFile(name).text, null);
+    if (text !== null) files.push(parseEnvFile(name, text, rules, { environment, earlier: files }));
+  }
+  return files;
 }

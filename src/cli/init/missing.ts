@@ -6,6 +6,7 @@ import { isProgram, shellWords } from '../../supervisor/process/direct-command.t
 import { firstCommand } from '../../supervisor/procfile/first-command.ts';
 import { readIfThere } from '../../supervisor/small-files.ts';
 import { readPackage } from './applications.ts';
+import { uncopiedExample } from './env-files.ts';
 import type { Stack, StackProcess } from './stack.ts';
 
 const bundled = ['etcd', 'etcdctl', 'etcdutl'];
@@ -17,8 +18,8 @@ export function missingFor({ processes }: Stack): string[] {
   for (const one of processes)
     for (const thing of missingOf(one)) needers.set(thing, (needers.get(thing) ?? new Set()).add(one.name));
   const lines = [...needers].map(([thing, names]) => `${thing} (for ${[...names].join(', ')})`);
-  const example = ['.env.example', '.env.sample', '.env.template'].find((file) => existsSync(file));
-  return example === undefined || existsSync('.env') ? lines : [...lines, `.env: copy ${example}, and fill it in`];
+  const example = uncopiedExample();
+  return example === undefined ? lines : [...lines, `.env: copy ${example}, and fill it in`];
 }
 
 function* missingOf({ command, settings: { cwd = '.', env, envFile } }: StackProcess): Generator<string> {

@@ -7,7 +7,7 @@ import { portIn } from '../../supervisor/config/ports.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { readIfThere } from '../../supervisor/small-files.ts';
 import { readPackage } from './applications.ts';
-import { variablesInFiles } from './env-files.ts';
+import { neededRules, variablesInFiles } from './env-files.ts';
 import { launcherFile, parseLauncher } from './launcher.ts';
 import type { Stack } from './stack.ts';
 
@@ -21,22 +21,26 @@ export function fromProcfile(file: string, content: string): Result<Stack, reado
     settings: name === 'release' ? { ready: 'finished' as const } : {},
   }));
   const launcher = parseLauncher(readIfThere(launcherFile));
-  // In foreman the last file wins, and here the first.
-  const envFiles = launcher.envFiles?.toReversed();
+  const { envRules, notes } = neededRules(launcher.envFiles ?? ['.env']);
+  // The last file wins in foreman and by Compose's rules, but the first file by the default rules.
+  const envFiles = envRules === 'compose' ? launcher.envFiles?.slice() : launcher.envFiles?.toReversed();
   const loaded = envFiles ?? ['.env'];
   const { OVERMIND_PORT, OVERMIND_PROCFILE: _, ...unapplied } = overmindVariables();
   const basePort =
-    launcher.portFlag ?? portIn({ PORT: OVERMIND_PORT }) ?? portIn(variablesInFiles(loaded)) ?? launcher.defaultPort;
+    launcher.portFlag ??
+    portIn({ PORT: OVERMIND_PORT }) ??
+    portIn(variablesInFiles(loaded, envRules)) ??
+    launcher.defaultPort;
   return ok({
     sources: [file],
     procfile: file,
     processes,
-    project: { procfile: file === defaultProcfile ? undefined : file, envFiles, basePort },
+    project: { procfile: file === defaultProcfile ? undefined : file, envFiles, envRules, basePort },
     notCarriedOver: [
       ...problems.map(formatProblem),
       ...launcher.notes,
       ...(file === defaultProcfile ? unusedDevScript(content) : []),
-      ...loaded.flatMap(foremanDifferences),
+      ...(envRules === undefined ? loaded.flatMap(foremanDifferences) : notes),
       ...(existsSync('.overmind.env') ? ['.overmind.env: start with --env-rules overmind to load it'] : []),
       ...Object.keys(unapplied).map((name) => `${name} is ignored: see clusterctl env --explain --env-rules overmind`),
       ...(entries.length > 1

@@ -12,7 +12,7 @@ import { configFile } from '../../run/read-config.ts';
 import { configJsonSchema, parseConfig } from '../../supervisor/config/parse.ts';
 import { createIfMissing, namesIn, readIfThere } from '../../supervisor/small-files.ts';
 import { findApplications } from './applications.ts';
-import { dotenvFiles, variablesInFiles } from './env-files.ts';
+import { dotenvFiles, neededRules, variablesInFiles } from './env-files.ts';
 import { type ConfiguredServers, djangoServers, railsServers } from './framework-servers.ts';
 import { missingFor } from './missing.ts';
 import { fromMprocs } from './mprocs.ts';
@@ -58,7 +58,15 @@ export function findStack(): Result<Stack, readonly Problem[]> {
     const isOther = name !== file && /^(?:process-compose|mprocs)\b.*\.(?:ya?ml|json|lua)$/.test(name);
     return isOther ? `${name}: not read${file ? `, because ${file} comes first` : ''}` : [];
   });
-  return ok(withServices({ ...stack.value, notCarriedOver: [...stack.value.notCarriedOver, ...unread] }));
+  const found = { ...stack.value, notCarriedOver: [...stack.value.notCarriedOver, ...unread] };
+  return ok(withServices(found.procfile === undefined ? withNeededRules(found) : found));
+}
+
+/** The reader of a Procfile chooses the rules itself, because its port and the order of its files depend on the rules. */
+function withNeededRules(stack: Stack): Stack {
+  const own = stack.processes.flatMap(({ settings: { envFile } }) => (typeof envFile === 'string' ? envFile : []));
+  const { envRules, notes } = neededRules([...new Set([...(stack.project.envFiles ?? ['.env']), ...own])]);
+  return { ...stack, project: { envRules, ...stack.project }, notCarriedOver: [...stack.notCarriedOver, ...notes] };
 }
 
 function withServices(stack: Stack): Stack {
@@ -71,8 +79,17 @@ function withServices(stack: Stack): Stack {
   const { names, notes } =
     compose === undefined
       ? { names: new Map<number, string>(), notes: [] }
-      : publishedPorts(compose, readTextFile(compose, yamlBytesMax).text, variablesInFiles(['.env']), projectNames());
-  const env = variablesInFiles([...shared, ...envFile]);
+      : publishedPorts(
+          compose,
+          readTextFile(compose, yamlBytesMax).text,
+          variablesInFiles(['.env'], 'compose'),
+          projectNames(),
+        );
+  const { envRules } = stack.project;
+  const env = variablesInFiles(
+    envRules === 'compose' ? [...envFile.toReversed(), ...shared] : [...shared, ...envFile],
+    envRules,
+  );
   const configured = configuredServers(stack, env);
   const found = localServices(env, names, stack.processes, configured.urls);
   const services = found.map(({ name, port, variables: [first, ...others] }) => {

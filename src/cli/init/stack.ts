@@ -10,7 +10,7 @@ export interface Stack {
   /** The project's own Procfile. Absent if one has to be written. */
   readonly procfile?: string;
   /** The top-level keys of `clusterctl.yaml`. */
-  readonly project: Pick<WrittenConfig, 'procfile' | 'envFiles' | 'basePort' | 'services'>;
+  readonly project: Pick<WrittenConfig, 'procfile' | 'envFiles' | 'envRules' | 'basePort' | 'services'>;
   readonly processes: readonly StackProcess[];
   readonly defaults?: RawSettings;
   readonly groups?: Readonly<Record<string, readonly string[]>>;

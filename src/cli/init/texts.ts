@@ -24,6 +24,7 @@ export function procfileText({ processes }: Stack): string {
 /** Comments on top-level values whose meaning is not obvious, keyed by the key and its JSON. */
 const comments: Readonly<Record<string, string>> = {
   'envFiles []': ' clusterctl loads no env file; remove this line unless the application loads .env itself',
+  'envRules "compose"': ' the env files are read as Docker Compose reads them',
   'basePort "none"': ' no PORT is set; auto gives each checkout its own ports',
 };
 

@@ -5,6 +5,7 @@ import { type Complaint, readYaml } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReadScalar } from '../../base/files/yaml-values.ts';
+import { ok, type Result } from '../../base/result.ts';
 import { findCycles } from '../dependency-order.ts';
 import type { Spec } from '../plan.ts';
 import { toChecks, toTiming } from '../ready/check-schema.ts';
@@ -70,9 +71,9 @@ export function parseConfig(
 }
 
 /** Parses only the keys that name other files, so that an error elsewhere does not change which run a command means. */
-export function parseDeclaredFiles(file: string, text: string): DeclaredFiles {
+export function parseDeclaredFiles(file: string, text: string): Result<DeclaredFiles, readonly Problem[]> {
   const read = readYaml(file, text, { schema: declaredFilesSchema, keysAt, nameOf });
-  return read.ok ? read.value.data : {};
+  return read.ok ? ok(read.value.data) : read;
 }
 
 /** Parses the user's own file, which applies to all runs. `dashboard` is empty if there are problems. */
@@ -237,6 +238,7 @@ function* wrongKeys({ keys }: DashboardConfig, checkKeys: CheckKeys): Generator<
 function toConfig(raw: RawConfig): Config {
   return {
     ...(raw.basePort !== undefined && { basePort: raw.basePort }),
+    ...(raw.envRules !== undefined && { envRules: raw.envRules }),
     ...(raw.recovery !== undefined && { recovery: raw.recovery }),
     defaults: raw.defaults ?? emptyConfig.defaults,
     processes: new Map(Object.entries(raw.processes ?? {})),

@@ -1,7 +1,9 @@
 /** The schema of `clusterctl.yaml`. It is loaded only if there is such a file, because zod takes time to load. */
 
 import * as z from 'zod';
+import { listed } from '../../base/english.ts';
 import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
+import { envRulesNames } from '../env-file/rules.ts';
 import { commandKeys, commandSchema, refineCheck, timingKeys, urlSchema } from '../ready/check-schema.ts';
 import { serviceSchema } from '../services/schema.ts';
 import { etcdCluster, isPattern, isRolePattern } from './clusters.ts';
@@ -174,7 +176,7 @@ const procfileError = 'expected the name of a file in this folder, such as Procf
 const testHostsError = 'expected host names or IP addresses, as in [db.staging.example]';
 const basePortError = 'expected a port from 1 to 65535, auto or none';
 
-/** The keys that name other files of the project. */
+/** The keys that name other files of the project, or say how to read them. */
 export const declaredFilesSchema = z.object({
   procfile: z
     .string({ error: procfileError })
@@ -185,6 +187,10 @@ export const declaredFilesSchema = z.object({
     .array(words('Relative to this file', 'expected a file'), { error: 'expected a list such as [.env], or []' })
     .optional()
     .describe('The env files of all processes, unless --env names some (default: .env)'),
+  envRules: z
+    .enum(envRulesNames, { error: `expected ${listed(envRulesNames, 'or')}` })
+    .optional()
+    .describe('The tool whose rules apply to env files (default: goreman); --env-rules wins'),
 });
 
 export const configSchema = z

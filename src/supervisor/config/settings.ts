@@ -3,6 +3,7 @@
 import { expand, referencedVariables } from '../../base/expand.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Recovery } from '../../etcd/recovery.ts';
+import type { EnvRules } from '../env-file/rules.ts';
 import type { Spec } from '../plan.ts';
 import { defaultRestart, type RestartPolicy } from '../process/restart-policy.ts';
 import type { ServiceSetting } from '../services/service.ts';
@@ -13,6 +14,8 @@ import { buildSettings, mergeSettings, type Settings } from './setting-table.ts'
 export interface Config {
   /** The default of `--base-port`. `none` means `--set-ports=false`. */
   readonly basePort?: number | 'auto' | 'none';
+  /** The default of `--env-rules`. */
+  readonly envRules?: EnvRules;
   /** The default of `--recovery`. */
   readonly recovery?: Recovery;
   readonly defaults: Settings;

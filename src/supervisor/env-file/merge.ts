@@ -1,46 +1,54 @@
 /** Merges the variables of several `.env` files with the environment. Pure. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import type { Assignment, EnvFile } from './parse.ts';
+import type { Assignment, EnvFile } from './model.ts';
 import type { EnvRules } from './rules.ts';
 import { protect, type Templates } from './template.ts';
+
+/** The `shadowedBy` of a variable that the inherited environment overrides. */
+export const theEnvironment = 'the environment';
 
 /** A variable that a file sets, and whether that value is used. */
 export interface Variable extends Assignment {
   readonly file: string;
-  /** What sets the value that is used instead, or null if this one is used. */
+  /** What sets the value that is used instead, or null if this value is used. */
   readonly shadowedBy: string | null;
 }
 
 /**
- * Returns all assignments in the order of their files. By goreman's rules the environment wins over files, and an earlier file over a later
- * one. By foreman's and overmind's rules a later file wins over an earlier one, and files over the environment. Within a file the last
- * assignment always wins.
+ * Returns all assignments in the order of their files. Within a file the last assignment always wins. Otherwise:
+ * - goreman: the environment wins, and then the first file.
+ * - compose: the environment wins, and then the last file.
+ * - foreman and overmind: the last file wins, also over the environment.
  */
 export function mergeEnvFiles(
   files: readonly EnvFile[],
   environment: EnvironmentVariables,
   rules: EnvRules,
 ): readonly Variable[] {
-  const all = files.flatMap(({ file, assignments }) => assignments.map((one) => ({ file, ...one })));
+  const all = files.flatMap(({ file, assignments }) => assignments.map((variable) => ({ file, ...variable })));
   const winners = new Map<string, (typeof all)[number]>();
-  for (const one of all) {
-    const before = winners.get(one.key);
-    if (before === undefined || before.file === one.file || rules !== 'goreman') winners.set(one.key, one);
+  for (const variable of all) {
+    const before = winners.get(variable.key);
+    if (before === undefined || before.file === variable.file || rules !== 'goreman')
+      winners.set(variable.key, variable);
   }
-  return all.map((one) => {
-    const winner = winners.get(one.key);
-    const byEnvironment = rules === 'goreman' && environment[one.key] !== undefined;
-    const byFile = winner === one || winner === undefined ? null : `${winner.file}:${winner.line}`;
-    return { ...one, shadowedBy: byEnvironment ? 'the environment' : byFile };
+  return all.map((variable) => {
+    const winner = winners.get(variable.key);
+    const isInherited = Object.hasOwn(environment, variable.key) && environment[variable.key] !== undefined;
+    const byEnvironment = isInherited && (rules === 'goreman' || rules === 'compose');
+    const byFile = winner === variable || winner === undefined ? null : `${winner.file}:${winner.line}`;
+    return { ...variable, shadowedBy: byEnvironment ? theEnvironment : byFile };
   });
 }
 
 /** Returns the variables that are used, to be added to an environment. */
 export function effective(variables: readonly Variable[]): Record<string, string> {
-  return Object.fromEntries(variables.filter((one) => one.shadowedBy === null).map((one) => [one.key, one.value]));
+  return Object.fromEntries(
+    variables.filter((variable) => variable.shadowedBy === null).map((variable) => [variable.key, variable.value]),
+  );
 }
 
 /** Returns the same variables as templates. */
 export function effectiveTemplates(variables: readonly Variable[]): Templates {
-  return effective(variables.map((one) => ({ ...one, value: one.template ?? protect(one.value) })));
+  return effective(variables.map((variable) => ({ ...variable, value: variable.template ?? protect(variable.value) })));
 }

@@ -1,7 +1,7 @@
 /** The rules by which env files can be read, and the order of files that follows from the rules. Pure. */
 
 /** Each name is the tool whose syntax and precedence apply. */
-export const envRulesNames = ['goreman', 'foreman', 'overmind'] as const;
+export const envRulesNames = ['goreman', 'foreman', 'overmind', 'compose'] as const;
 
 export type EnvRules = (typeof envRulesNames)[number];
 

@@ -1,6 +1,6 @@
 /**
  * Templates: values in `env` and env files that refer to run-time variables, such as `$PORT`. In a template, `\$` is a
- * literal dollar sign. Pure.
+ * literal dollar sign. Only Compose's rules put a `Choice` into a template. Pure.
  */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
@@ -9,7 +9,23 @@ import { expand, referencedVariables } from '../../base/expand.ts';
 /** Templates, keyed by the names of their variables. */
 export type Templates = Readonly<Record<string, string>>;
 
+/** A part of a template that depends on the state of a run-time variable, as `${PORT:-3000}` does. Each branch is a template. */
+export interface Choice {
+  readonly name: string;
+  readonly unset: string;
+  readonly empty: string;
+  readonly set: string;
+}
+
+/** Returns the template of a variable. Null means that the variable has no value, and undefined that this is not known yet. */
+type Find = (name: string) => string | null | undefined;
+
 const syntax = { escape: 'backslash' } as const;
+/**
+ * A choice stands between NUL bytes, which no value can contain, so `${PORT:-3000}` in `env` stays text. The branches are
+ * in base64, which hides their dollar signs and their own choices.
+ */
+const choicePattern = /(\0\w+(?:,[\w-]*){3}\0)/;
 
 /** Whether this is a name that clusterctl gives a value: PORT, a named port, or `CLUSTERCTL_…`. */
 export function isOurs(name: string): boolean {
@@ -26,31 +42,92 @@ export function templateOf(value: string, isFilled: (name: string) => boolean): 
   return value.replace(/\\\$\{?(\w*)/g, (whole, name) => (isFilled(name) ? whole : `\\${whole}`));
 }
 
-/** Returns the text of a template. Unresolved references stay verbatim. */
+/** Returns the template that stands for a variable. */
+export function mentionOf(name: string): string {
+  return `\${${name}}`;
+}
+
+/** Returns the template that stands for a choice. */
+export function choice({ name, unset, empty, set }: Choice): string {
+  return `\0${[name, ...[unset, empty, set].map((branch) => Buffer.from(branch).toString('base64url'))].join()}\0`;
+}
+
+/** Joins templates. A mention after a backslash becomes a choice, so that the backslash cannot escape the mention. */
+export function joinTemplates(templates: readonly string[]): string {
+  const parts = templates.filter((part) => part !== '');
+  const guarded = (part: string) =>
+    part.replace(/^\$\{(\w+)\}/, (mention, name) => choice({ name, unset: mention, empty: '', set: mention }));
+  return parts.map((part, at) => (parts[at - 1]?.endsWith('\\') ? guarded(part) : part)).join('');
+}
+
+/** Returns the text of a template. Unresolved references stay verbatim, and the variable of a choice counts as unset. */
 export function textOf(template: string): string {
-  return template.replaceAll('\\$', () => '$');
+  return partsOf(template)
+    .map((part) => (typeof part === 'string' ? part.replaceAll('\\$', () => '$') : textOf(part.unset)))
+    .join('');
 }
 
 /** Returns the names of the variables that a template mentions. */
 export function mentionedIn(template: string): readonly string[] {
-  return referencedVariables(template, syntax);
+  return partsOf(template).flatMap((part) =>
+    typeof part === 'string'
+      ? referencedVariables(part, syntax)
+      : [part.name, ...[...new Set([part.unset, part.empty, part.set])].flatMap(mentionedIn)],
+  );
 }
 
-/** Replaces each mention for which `find` returns a template. `owner` is the variable in whose value the mention is. */
-function substitute(templates: Templates, find: (name: string, owner: string) => string | undefined): Templates {
-  const replaced = (owner: string, template: string) => expand(template, (name) => find(name, owner), syntax);
-  return Object.fromEntries(Object.entries(templates).map(([owner, template]) => [owner, replaced(owner, template)]));
+/** Returns the mentioned variables whose values the text needs in this environment. A default makes a variable optional. */
+export function neededBy(template: string, env: EnvironmentVariables): readonly string[] {
+  return partsOf(template).flatMap((part) =>
+    typeof part === 'string' ? mentionedIn(part) : neededBy(branchOf(part, env[part.name] ?? null), env),
+  );
+}
+
+function partsOf(template: string): readonly (string | Choice)[] {
+  return template.split(choicePattern).map((part, at) => {
+    if (at % 2 === 0) return part;
+    const [name = '', ...encoded] = part.slice(1, -1).split(',');
+    const [unset = '', empty = '', set = ''] = encoded.map((branch) => Buffer.from(branch, 'base64url').toString());
+    return { name, unset, empty, set };
+  });
+}
+
+function branchOf({ unset, empty, set }: Choice, value: string | null): string {
+  if (value === null) return unset;
+  return value === '' ? empty : set;
+}
+
+/** Replaces the mentions and choices of each variable that `find` knows. `owner` is the variable whose value has them. */
+function substitute(templates: Templates, find: (name: string, owner: string) => ReturnType<Find>): Templates {
+  return Object.fromEntries(
+    Object.entries(templates).map(([owner, template]) => [owner, replaced(template, (name) => find(name, owner))]),
+  );
+}
+
+function replaced(template: string, find: Find): string {
+  const scope = (name: string) => {
+    const found = find(name);
+    return found === null ? '' : found;
+  };
+  const parts = partsOf(template).map((part) => {
+    if (typeof part === 'string') return expand(part, scope, syntax);
+    const { name, unset, empty, set } = part;
+    const found = find(name);
+    if (found !== undefined && found !== mentionOf(name)) return replaced(branchOf(part, found), find);
+    return choice({ name, unset: replaced(unset, find), empty: replaced(empty, find), set: replaced(set, find) });
+  });
+  return joinTemplates(parts);
 }
 
 /** Merges two sets of variables. A variable that refers to itself extends the inherited value, if there is one. */
 export function mergeTemplates(inherited: Templates, specific: Templates): Templates {
-  const before = (name: string) => (Object.hasOwn(inherited, name) ? inherited[name] : `\${${name}}`);
+  const before = (name: string) => (Object.hasOwn(inherited, name) ? inherited[name] : mentionOf(name));
   return { ...inherited, ...extended(specific, before) };
 }
 
-/** Replaces each variable's references to itself with the template that `before` returns, or with an empty string. */
+/** Replaces each variable's references to itself with the template that `before` returns. Undefined means unset. */
 export function extended(env: Templates, before: (name: string) => string | undefined): Templates {
-  return substitute(env, (name, owner) => (name === owner ? (before(name) ?? '') : undefined));
+  return substitute(env, (name, owner) => (name === owner ? (before(name) ?? null) : undefined));
 }
 
 /** Returns the templates with those of our variables filled in that have `values`. */

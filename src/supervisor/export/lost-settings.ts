@@ -71,6 +71,7 @@ const namesIn: Readonly<
       | 'recovery'
       | 'procfile'
       | 'envFiles'
+      | 'envRules'
       | 'defaults'
       | 'processes'
       | keyof Config['dashboard']

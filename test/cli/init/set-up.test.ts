@@ -1,3 +1,4 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -198,4 +199,38 @@ it("uses a project's .venv, and declares the mail server of EMAIL_PORT", () => {
   const stack = stackOf({ Procfile: null, 'manage.py': '', '.venv/bin/python': '', '.env': 'EMAIL_PORT=1025' });
   expect(stack.processes[0]?.command).toBe('.venv/bin/python -u manage.py runserver $PORT');
   expect(stack.project.services).toMatchObject({ email: { env: 'EMAIL_PORT' } });
+});
+
+describe('envRules', () => {
+  it.each<[Record<string, string>, string | undefined]>([
+    [{ '.env': 'A=${NOT_SET:-x}' }, 'compose'],
+    [{ '.env': 'host=db\nA=${host}' }, 'compose'],
+    [{ '.env': 'A=${NOT_SET:?}' }, 'compose'],
+    [{ '.env': 'A=${PATH}/x' }, 'compose'],
+    [{ '.env': 'log-level=1' }, 'compose'],
+    [{ '.env.example': 'A=${NOT_SET:-x}' }, 'compose'],
+    [{ '.env': 'A=1', '.env.example': 'A=${NOT_SET:-x}' }, undefined],
+    [{ '.env': "A=1\nB=${A}$PORT\nC='${x:-y}'\nD=pa$word\nE=$NOT_SET" }, undefined],
+    [{ '.env': 'A=$(date)' }, undefined],
+    [{ '.env': 'A=${NOT_SET:-x}\nB=${x/y/z}' }, undefined],
+    [{}, undefined],
+  ])('for %j is %s', (files, rules) => {
+    expect(stackOf(files).project.envRules).toBe(rules);
+  });
+
+  it('applies to the port and the services that init finds', () => {
+    const { project } = stackOf({ '.env': 'PORT=${WEB_PORT:-3100}\nREDIS_URL=redis://${REDIS:-localhost}:6380' });
+    expect(project).toMatchObject({ basePort: 3100, services: { cache: { env: 'REDIS_URL' } } });
+  });
+
+  it("keeps the last of foreman's files the winner", () => {
+    const files = { 'bin/dev': 'foreman start -e a,b', a: 'A=${NOT_SET:-x}', b: 'A=2' };
+    expect(stackOf(files).project).toMatchObject({ envRules: 'compose', envFiles: ['a', 'b'] });
+  });
+
+  it('comes with a note that names the other variables which it changes', () => {
+    const { notCarriedOver } = stackOf({ '.env': 'A=${NOT_SET:-x}\nPASSWORD=pa$hunter2\nEMPTY= # hunter2\nSAME=1' });
+    expect(notCarriedOver).toContainEqual(expect.stringContaining('also changes PASSWORD, EMPTY:'));
+    expect(notCarriedOver.join()).not.toContain('hunter2');
+  });
 });

@@ -161,7 +161,7 @@ processes:
     ],
     [
       'proceses: {}',
-      '1:1: unknown key proceses (known are procfile, envFiles, basePort, recovery, defaults, processes, groups, testHosts, services, clusters, tui, theme, keys)',
+      '1:1: unknown key proceses (known are procfile, envFiles, envRules, basePort, recovery, defaults, processes, groups, testHosts, services, clusters, tui, theme, keys)',
     ],
     [
       'processes:\n  web: {restart: sometimes}',

@@ -5,7 +5,7 @@ import type { EnvRules } from '../../../src/supervisor/env-file/rules.ts';
 const text = `A=1\nDATA=$HOME/$A\nHASH="$2b$10"\nKEPT='$HOME'\nESCAPED=\\$HOME\nEMPTY=\nB=$EMPTY\n`;
 
 function warnings(rules: EnvRules): string[] {
-  const { problems } = parseEnvFile('.env', text, rules, { HOME: '/home/me' });
+  const { problems } = parseEnvFile('.env', text, rules, { environment: { HOME: '/home/me' } });
   return problems.map(({ line, severity, message }) => `${line} ${severity} ${message}`);
 }
 
