@@ -444,6 +444,12 @@ const table = {
     meaning: "by Compose's rules, a name without a value or a value without a name in an env file sets no variable",
     remedy: 'write `KEY=value`, or quote the whole value',
   },
+  'empty-pipe': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'an env file or `clusterctl.yaml` is [a pipe](env-files.md#pipes) that has had no text',
+    remedy: 'unlock the password manager, or repair the command that writes the pipe',
+  },
   'repeated-flag': {
     level: 'hint',
     meaning: 'a flag that takes one value is given several times, so only its last value is used',

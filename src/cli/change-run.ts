@@ -3,7 +3,7 @@
 import { qualifier } from '../base/qualifier.ts';
 import type { AnyRequest, ControlWarning, StartingRequest } from '../supervisor/control/protocol.ts';
 import { parseFormation } from '../supervisor/formation.ts';
-import { failed, misused, quoteOutput } from './complain.ts';
+import { complain, failed, misused, quoteOutput } from './complain.ts';
 import { askTarget, type ControlTarget, findSupervisor, type TargetValues } from './control-target.ts';
 import { exitCode } from './exit-codes.ts';
 import { described, switchFlag, type Values } from './flags.ts';
@@ -92,8 +92,9 @@ export async function changeTarget(
 ): Promise<number> {
   const reply = await askTarget(target, request);
   if (!reply.ok) return failed(reply.error);
-  const { status, warnings = [] } = reply;
+  const { status, warnings = [], notes = [] } = reply;
   printResult(flags, status, []);
+  for (const { message } of notes) complain(message);
   for (const { code, message, output = '' } of warnings) {
     const hint = code === 'run-ended' && request.command === 'stop' ? ' (clusterctl stop NAME keeps it alive)' : '';
     warn(code in failures ? message : qualifier('other-command', message + hint));

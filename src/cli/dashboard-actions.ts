@@ -3,6 +3,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/control/controller.ts';
 import type { Run } from '../run/run.ts';
 import {
+  type ControlNote,
   type ControlRequest,
   type ControlWarning,
   controlCommands,
@@ -26,18 +27,21 @@ export async function actOn(
     return done.ok ? ok(done.value.text) : done;
   }
   const warnings: ControlWarning[] = [];
+  const notes: ControlNote[] = [];
   const request = requestOf(words);
   if (!request.ok) return request;
   const { value } = request;
   const done = await (value.command === 'scale'
     ? supervisor.scale(value.counts)
-    : supervisor.execute(value, (warning) => warnings.push(warning)));
-  return done.ok ? resultOf(warnings) : done;
+    : supervisor.execute(value, (told) =>
+        told.code === 'changed-variables' ? notes.push(told) : warnings.push(told),
+      ));
+  return done.ok ? resultOf(warnings, notes) : done;
 }
 
 /** Returns the result of a request that was carried out. A warning, such as a broken file, is shown as a failure. */
-export function resultOf([warning]: readonly ControlWarning[]): Result<string, string> {
-  return warning === undefined ? ok('done') : err(warning.message.replaceAll('\n', '; '));
+export function resultOf([warning]: readonly ControlWarning[], [note]: readonly ControlNote[]): Result<string, string> {
+  return warning === undefined ? ok(note?.message ?? 'done') : err(warning.message.replaceAll('\n', '; '));
 }
 
 /** Parses the words of an action that is not a fault, such as `run restart web`. */

@@ -104,7 +104,7 @@ function dashboardSource(target: ControlTarget, connection: DashboardConnection)
       const request = action.fault ? ok({ command: 'fault', fault: action.fault } as const) : requestOf(action.words);
       const reply = request.ok ? await askTarget(target, request.value) : request;
       if (!reply.ok) return reply;
-      return reply.fault === undefined ? resultOf(reply.warnings ?? []) : ok(reply.fault.text);
+      return reply.fault === undefined ? resultOf(reply.warnings ?? [], reply.notes ?? []) : ok(reply.fault.text);
     },
   };
 }

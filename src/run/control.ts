@@ -15,6 +15,7 @@ import { askSupervisor } from '../supervisor/control/client.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
 import type {
+  ControlNote,
   ControlReply,
   ControlRequest,
   ControlWarning,
@@ -159,15 +160,17 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     execute: (warn: Warn) => Promise<Result<null, string>>,
   ): Promise<ControlReply> => {
     const warnings: ControlWarning[] = [];
+    const notes: ControlNote[] = [];
     const warn: Warn = (added) => {
-      if (!warnings.some(({ message }) => message === added.message)) warnings.push(added);
+      if (added.code === 'changed-variables') notes.push(added);
+      else if (!warnings.some(({ message }) => message === added.message)) warnings.push(added);
     };
     const done = await (watchMs === undefined ? execute(warn) : watchStarts(run, watchMs, () => execute(warn)));
     if (!done.ok) return done;
     done.value?.forEach(warn);
     if (supervisor.isOver && !supervisor.stopping)
       warn({ code: 'run-ended', message: 'the run has ended, because no process is left' });
-    return { ok: true, status: status(), ...(warnings.length > 0 && { warnings }) };
+    return { ok: true, status: status(), ...(warnings.length > 0 && { warnings }), ...(notes.length > 0 && { notes }) };
   };
   const control = async (request: ControlRequest): Promise<ControlReply> => {
     const specs = run.everybody.map(({ spec }) => spec);

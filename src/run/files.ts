@@ -1,8 +1,14 @@
 /** Rereads the files of a run on a reload, and when processes are started, restarted or scaled. */
 
-import { hasNamedPipes, peekProjectFile } from '../base/files/piped-files.ts';
-import { type Notice, noticeText } from '../base/notice.ts';
-import { qualifier } from '../base/qualifier.ts';
+import {
+  adoptPipedFiles,
+  hasNamedPipes,
+  peekProjectFile,
+  pipedFiles,
+  type UnrenewedPipe,
+} from '../base/files/piped-files.ts';
+import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
+import { atPlace, type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { RunFiles } from '../supervisor/commands.ts';
@@ -11,6 +17,8 @@ import { planProcesses, type Scaled, type Spec } from '../supervisor/plan.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { isSameProgram, planReload, type ReloadPlan } from '../supervisor/reload-plan.ts';
+import type { Rereading } from '../supervisor/rereading.ts';
+import { newEnvQualifiers, overriddenEdits } from './env-edits.ts';
 import { procfileOf, type RunOptions } from './options.ts';
 import { planRun, type RunPlan } from './plan.ts';
 import { alsoRunning, neededBy, withAll } from './planned-specs.ts';
@@ -22,10 +30,16 @@ import { type Report, reportAll } from './report.ts';
 /** How long a restart or a reload waits for the writers of named pipes. */
 const pipeTimeoutMs = 5_000;
 
+/** The named pipes whose old text stays, or the errors in the new texts. */
+type Renewal = Result<readonly UnrenewedPipe[], string>;
+
 export class SourceFiles implements RunFiles {
   #options: RunOptions;
-  /** The last valid settings. */
-  #config: Config;
+  /** The last valid plan. */
+  #plan: RunPlan;
+  /** The plan of the start, or of the last restart or reload. Edits since then have not been told. */
+  #toldPlan: RunPlan;
+  readonly #renewals = new WeakMap<Rereading, Promise<Renewal>>();
   readonly #initialBasePort: Config['basePort'];
   #specs: readonly Spec[];
   #scaled: Scaled = new Map();
@@ -33,10 +47,11 @@ export class SourceFiles implements RunFiles {
   readonly #reader: Reader;
 
   /** `specs` are what the run begins with. */
-  constructor({ options, config }: RunPlan, specs: readonly Spec[], resources: RunResources, reader: Reader) {
-    this.#options = options;
-    this.#config = config;
-    this.#initialBasePort = config.basePort;
+  constructor(plan: RunPlan, specs: readonly Spec[], resources: RunResources, reader: Reader) {
+    this.#options = plan.options;
+    this.#plan = plan;
+    this.#toldPlan = plan;
+    this.#initialBasePort = plan.config.basePort;
     this.#specs = specs;
     this.#resources = resources;
     this.#reader = { ...reader, pipes: { timeoutMs: pipeTimeoutMs } };
@@ -51,12 +66,21 @@ export class SourceFiles implements RunFiles {
     return this.#config.groups;
   }
 
-  async read(): Promise<Result<readonly ProcessSpec[], string>> {
-    const unrenewed = await this.#renewPipes();
-    reportAll(unrenewed, this.#reader.report);
+  /** The last valid settings. */
+  get #config(): Config {
+    return this.#plan.config;
+  }
+
+  async read(rereading: Rereading): Promise<Result<readonly ProcessSpec[], string>> {
+    const renewal = await this.#renewPipes();
+    const unrenewed = renewal.ok ? renewal.value : [];
+    const errors = renewal.ok
+      ? unrenewed.flatMap(({ problem, hasFailed }) => (hasFailed ? problem : []))
+      : [renewal.error];
+    reportAll(errors, this.#reader.report);
     const read =
-      unrenewed.length > 0
-        ? err(unrenewed.join('\n'))
+      errors.length > 0
+        ? err(errors.join('\n'))
         : await this.#readFor(withoutMissing(this.#options, this.#config), this.#reader.report);
     if (!read.ok) {
       this.#reader.report('reload: nothing has changed, for the reasons above');
@@ -67,6 +91,7 @@ export class SourceFiles implements RunFiles {
         qualifier('ignored-setting', 'basePort has changed, which takes effect when the run is started again'),
       );
     reportAll(warningsOf(read.value), this.#reader.report);
+    this.#tellOfFiles(unrenewed, rereading);
     this.#specs = read.value.map(({ spec }) => spec);
     return ok(read.value.map(({ process }) => process));
   }
@@ -138,15 +163,16 @@ export class SourceFiles implements RunFiles {
     return ok(all.map(({ process }) => process));
   }
 
-  async current(
-    specs: readonly ProcessSpec[],
-    warn: (text: string) => void = () => {},
-  ): Promise<Result<readonly ProcessSpec[], string>> {
+  async current(specs: readonly ProcessSpec[], rereading: Rereading): Promise<Result<readonly ProcessSpec[], string>> {
     // The files of a test or a scenario count as they were at its start.
     if (this.#options.isIsolated) return ok([]);
-    for (const problem of await this.#renewPipes()) warn(`keeping the old text of ${problem}`);
+    const renewing = this.#renewals.get(rereading) ?? this.#renewPipes();
+    this.#renewals.set(rereading, renewing);
+    const renewal = await renewing;
+    if (!renewal.ok) return renewal;
     const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);
     if (!read.ok) return read;
+    reportAll(this.#tellOfFiles(renewal.value, rereading), this.#reader.report);
     const { restart } = planReload(
       specs,
       read.value.map(({ process }) => process),
@@ -175,14 +201,46 @@ export class SourceFiles implements RunFiles {
     this.#reader.report(`reloaded: ${describeReload(plan)}`);
   }
 
-  /** Reads the named pipes again, so that a rotated secret arrives. Resolves to the problems of those whose old text stays. */
-  async #renewPipes(): Promise<readonly string[]> {
-    const problems: string[] = [];
-    const pipes = { timeoutMs: pipeTimeoutMs, onUnrenewed: (problem: string) => void problems.push(problem) };
-    const reader = { ...this.#reader, report: silently, pipes };
-    // `#readFor` reports what else is wrong with the files.
-    if (hasNamedPipes()) await planRun(withAll(this.#options), reader).catch(() => {});
-    return problems;
+  /** Tells of the stale pipes, and of the edits since the last call. Returns the qualifiers that those edits have brought. */
+  #tellOfFiles(unrenewed: readonly UnrenewedPipe[], rereading: Rereading): readonly Qualifier[] {
+    const before = this.#toldPlan;
+    this.#toldPlan = this.#plan;
+    for (const { problem } of unrenewed)
+      rereading.tell({ code: 'stale-pipe', message: `keeping the old text of ${problem}` });
+    for (const warning of overriddenEdits(before, this.#plan)) rereading.tell(warning);
+    const qualifiers = newEnvQualifiers(before, this.#plan);
+    reportAll(qualifiers, (item) => {
+      rereading.reply({ code: 'env-file', message: isQualifier(item) ? atPlace(item.place, item.text) : item });
+    });
+    return qualifiers;
+  }
+
+  /** Reads the named pipes again, so that a rotated secret arrives. If the new texts make the files invalid, the old texts stay. */
+  async #renewPipes(): Promise<Renewal> {
+    if (!hasNamedPipes()) return ok([]);
+    const unrenewed: UnrenewedPipe[] = [];
+    const oldTexts = pipedFiles();
+    const errors = await this.#errorsInFiles({
+      timeoutMs: pipeTimeoutMs,
+      onUnrenewed: (pipe) => void unrenewed.push(pipe),
+    });
+    if (errors === null) return ok(unrenewed);
+
+    const newTexts = pipedFiles();
+    adoptPipedFiles(oldTexts);
+    if ((await this.#errorsInFiles({ timeoutMs: pipeTimeoutMs })) === null) return err(errors);
+    // The pipes are not the cause, and `#readFor` reports the real cause.
+    adoptPipedFiles(newTexts);
+    return ok(unrenewed);
+  }
+
+  /** Resolves to null if the files are valid. */
+  async #errorsInFiles(pipes: NonNullable<Reader['pipes']>): Promise<string | null> {
+    const notices: Notice[] = [];
+    const reader = { ...this.#reader, report: (notice: Notice) => void notices.push(notice), pipes };
+    const options = withAll(withoutMissing(this.#options, this.#config));
+    const plan = await planRun(options, reader).catch((error: unknown) => void notices.push(messageOf(error)));
+    return plan?.ok === true ? null : notices.map(noticeText).join('\n');
   }
 
   /** The error has all messages that were shown meanwhile. */
@@ -199,7 +257,7 @@ export class SourceFiles implements RunFiles {
     try {
       const plan = await planRun(options, { ...this.#reader, report }, scaled);
       if (!plan.ok) return err(notices.map(noticeText).join('\n'));
-      this.#config = plan.value.config;
+      this.#plan = plan.value;
       const prepared = await prepare(plan.value, this.#specs, this.#resources);
       if (prepared.ok) return prepared;
       report(prepared.error);

@@ -2,7 +2,8 @@
 
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { withPipes } from '../base/files/piped-files.ts';
-import type { Notice } from '../base/notice.ts';
+import { isQualifier, type Notice } from '../base/notice.ts';
+import type { Qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { recoveryIn } from '../etcd/recovery.ts';
 import { portProblems, portsOf } from '../supervisor/config/ports.ts';
@@ -42,6 +43,8 @@ export interface RunPlan {
   readonly planned: Planned;
   readonly config: Config;
   readonly services: readonly Service[];
+  /** The warnings and hints that `planRun` has reported about the files. */
+  readonly qualifiers?: readonly Qualifier[];
   /** Present if the cluster runs elsewhere. */
   readonly remote?: RemoteSettings;
 }
@@ -54,7 +57,7 @@ export async function planRun(options: RunOptions, reader: Reader, scaled?: Scal
   };
   const { plan, notices } = await withPipes(attempt, { ...reader.pipes, say: reader.report });
   for (const notice of notices) reader.report(notice);
-  return plan;
+  return plan.ok ? ok({ ...plan.value, qualifiers: notices.filter(isQualifier) }) : plan;
 }
 
 /** One attempt of `planRun`. Call this within `withPipes`. */

@@ -1,9 +1,15 @@
 /** Reads the `clusterctl.yaml` that the user means, and says what is wrong with it. */
 
-import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import { descriptorOf, type PipeWait, peekProjectFile, readProjectFile } from '../base/files/piped-files.ts';
+import {
+  descriptorOf,
+  emptyPipeHints,
+  hasProjectFile,
+  type PipeWait,
+  peekProjectFile,
+  readProjectFile,
+} from '../base/files/piped-files.ts';
 import { yamlBytesMax } from '../base/files/text-file.ts';
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -33,7 +39,7 @@ export function configFile(options: ConfigChoice): string {
   if (typeof options.config === 'string') return options.config;
   const folder = options.members !== null ? '.' : dirname(procfileLocation(options));
   const [usual, other] = [join(folder, defaultFile), join(folder, otherSpelling)];
-  return existsSync(other) && !existsSync(usual) ? other : usual;
+  return hasProjectFile(other) && !hasProjectFile(usual) ? other : usual;
 }
 
 /** Returns the folder to which the paths in the settings are relative. A descriptor has none, so that is the working folder. */
@@ -70,10 +76,10 @@ export async function readConfig(
 ): Promise<Result<ReadConfig, Refusal>> {
   const { report, checkKeys } = reader;
   const file = configFile(options);
-  if (options.config === false || (options.config === null && !existsSync(file)))
+  if (options.config === false || (options.config === null && !hasProjectFile(file)))
     return ok({ config: emptyConfig, fits: () => true });
   const other = join(dirname(file), otherSpelling);
-  if (options.config === null && file !== other && existsSync(other))
+  if (options.config === null && file !== other && hasProjectFile(other))
     report(qualifier('ignored-file', `${other} is ignored, because there is ${file}: keep one of them`));
   const trust = options.config === null ? checkTrust(file, options) : null;
   if (trust?.ok === false) {
@@ -87,6 +93,7 @@ export async function readConfig(
     report(`${file}: cannot read this config file: ${reasonOf(error)}`);
     return err('failed');
   }
+  for (const hint of emptyPipeHints(file)) report(hint);
   // The parsers are loaded only here, so a run without a config file does not pay for them.
   const { parseConfig } = await import('../supervisor/config/parse.ts');
   const { config, problems } = parseConfig(file, text, null);
@@ -117,7 +124,7 @@ export function withEnvRules<Options extends Pick<RunOptions, 'envRules'>>(
 export function ownEnvFiles({ envFiles }: Settings, options: ConfigChoice): readonly string[] {
   return envFiles.flatMap(({ path, isOptional }) => {
     const file = isAbsolute(path) ? path : join(configFolder(options), path);
-    return isOptional && !existsSync(file) ? [] : [file];
+    return isOptional && !hasProjectFile(file) ? [] : [file];
   });
 }
 

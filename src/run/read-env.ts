@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import { readProjectFile } from '../base/files/piped-files.ts';
+import { emptyPipeHints, readProjectFile } from '../base/files/piped-files.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -38,7 +38,7 @@ export function envFilesOf({ envFiles, envRules }: Pick<RunOptions, 'envFiles' |
 
 /** How a set of env files is read. The defaults are those for the files that all processes share. */
 interface EnvReading extends Partial<Omit<Surroundings, 'earlier'>> {
-  /** The absolute paths of the files whose literal references the user has been told of. Reading adds to the set. */
+  /** The absolute paths of the files that have had their hints. Reading adds to the set. */
   readonly checked?: Set<string>;
 }
 
@@ -59,7 +59,9 @@ export function readEnvFiles(
     if (!text.ok) return text;
     if (text.value === null) continue;
     const file = parseEnvFile(wanted.name, text.value, rules, around);
-    if (!checked.has(resolve(wanted.name)) && file.assignments.some(({ literal }) => literal !== undefined))
+    const isNew = !checked.has(resolve(wanted.name));
+    if (isNew) for (const hint of emptyPipeHints(wanted.name)) report(hint);
+    if (isNew && file.assignments.some(({ literal }) => literal !== undefined))
       withLiterals.push({ file, expanded: expandedByCompose(file, parseEnvFile('', text.value, 'compose', around)) });
     checked.add(resolve(wanted.name));
     files.push(file);

@@ -1,9 +1,9 @@
 /** Joins the declared services to a run: finds their addresses, and leads processes to them through the relay. */
 
-import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { hasProjectFile } from '../base/files/piped-files.ts';
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Relay } from '../faults/links/relay.ts';
@@ -45,7 +45,7 @@ export function planServices(
   const envRules: EnvRules = withEnvRules(options, config).envRules === 'compose' ? 'compose' : 'goreman';
   const services: Service[] = [];
   for (const setting of config.services) {
-    const envFiles = setting.envFiles.map((path) => resolve(dirname(file), path)).filter((path) => existsSync(path));
+    const envFiles = setting.envFiles.map((path) => resolve(dirname(file), path)).filter(hasProjectFile);
     // The first file wins. The application loads these files itself, so their literal references reach no process.
     const choice = { ...options, envFiles: envFiles.map((path) => [path]).toReversed(), envRules };
     const variables = readEnvFiles(choice, report, { environment, checked: new Set(envFiles) });

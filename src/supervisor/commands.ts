@@ -2,7 +2,7 @@
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
-import type { ControlRequest, ControlWarning } from './control/protocol.ts';
+import type { ControlNote, ControlRequest, ControlWarning } from './control/protocol.ts';
 import { type EtcdProcess, waitForHealth } from './etcd/cluster-health.ts';
 import { clusterHintOf, mayBeOneCluster } from './etcd/members.ts';
 import { canHaveLeader, omittedAmong } from './participant.ts';
@@ -15,19 +15,17 @@ import { isKeptDown } from './process/wish.ts';
 import type { ProcessSet, Refused } from './process-set.ts';
 import { steadyMs } from './ready/run-readiness.ts';
 import type { ReloadPlan } from './reload-plan.ts';
+import { Rereading, variableNotes } from './rereading.ts';
 import { rollingRestart } from './rolling-restart.ts';
 
 /** The files that say what runs. */
 export interface RunFiles {
   /** Rereads the files. Resolves to the desired processes, or to the errors in the files. */
-  read(): Promise<Result<readonly ProcessSpec[], string>>;
+  read(rereading: Rereading): Promise<Result<readonly ProcessSpec[], string>>;
   /** Resolves to the specs of processes that the run has left out. Names that the files do not contain are skipped. */
   leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>>;
-  /** Resolves to the specs with which these processes would start now. Unchanged specs may be omitted. `warn` gets each named pipe whose old text stays. */
-  current(
-    specs: readonly ProcessSpec[],
-    warn?: (text: string) => void,
-  ): Promise<Result<readonly ProcessSpec[], string>>;
+  /** Resolves to the specs with which these processes would start now. Unchanged specs may be omitted. */
+  current(specs: readonly ProcessSpec[], rereading: Rereading): Promise<Result<readonly ProcessSpec[], string>>;
   /** Called after the run has changed to what the files say. */
   applied(plan: ReloadPlan): void;
 }
@@ -57,7 +55,8 @@ export type Change = (
  */
 export type Requester = 'user' | 'run';
 
-export type Warn = (warning: ControlWarning) => void;
+/** Gets what belongs in the reply to a request. */
+export type Warn = (notice: ControlWarning | ControlNote) => void;
 
 type Restart = (processes: readonly SupervisedProcess[]) => Promise<Result<null, string>>;
 
@@ -108,14 +107,17 @@ export class Commands {
       return err(
         `${leaving.spec.name} is being removed from the run: add it to the Procfile and reload, or scale its entry up`,
       );
+    const rereading = this.#rereading(named, warn);
     const restart: Restart = (some) =>
-      requester === 'user' ? this.#restart(some, warn) : this.#untilRestarted(some, () => processes.restartAlone(some));
+      requester === 'user'
+        ? this.#restart(some, rereading)
+        : this.#untilRestarted(some, () => processes.restartAlone(some));
     switch (request.command) {
       case 'status':
         break;
       case 'start':
         if (requester === 'user')
-          await this.#refresh(() => processes.withNeeded(named).filter((process) => !isRunning(process)), warn);
+          await this.#refresh(() => processes.withNeeded(named).filter((process) => !isRunning(process)), rereading);
         return this.#start(named);
       case 'stop':
         if (request.keepRun === true) for (const process of named) this.#keepingRun.set(process, process.startRequests);
@@ -138,13 +140,28 @@ export class Commands {
         return this.rollings.run(() => this.#rollingRestart(chosen(), restart, request.timeoutMs ?? rollingTimeoutMs));
       }
       case 'reload': {
-        const reloaded = await this.reload();
+        const reloaded = await this.reload(warn);
         return reloaded.ok ? ok(null) : reloaded;
       }
       default:
         unreachable(request.command);
     }
     return ok(null);
+  }
+
+  /** Begins a request that reads the files. It logs to the first of these processes, or else of the run. */
+  #rereading(processes: readonly SupervisedProcess[], warn?: Warn): Rereading {
+    return new Rereading(warn, (text) => (processes[0] ?? this.#run.processes.all[0])?.note(text));
+  }
+
+  /** Names the variables that have changed since the processes had the specs `before`. */
+  #tellOfVariables(before: readonly ProcessSpec[], rereading: Rereading): void {
+    const { all } = this.#run.processes;
+    for (const { note, name } of variableNotes(
+      before,
+      all.map(({ spec }) => spec),
+    ))
+      rereading.tell(note, (text) => all.find(({ spec }) => spec.name === name)?.note(text));
   }
 
   /** Adds requested processes that the run had left out. */
@@ -181,10 +198,10 @@ export class Commands {
   }
 
   /** Restarts processes with current settings. For one that is down, this is the same as a start. */
-  async #restart(named: readonly SupervisedProcess[], warn?: Warn): Promise<Result<null, string>> {
+  async #restart(named: readonly SupervisedProcess[], rereading: Rereading): Promise<Result<null, string>> {
     const { processes } = this.#run;
     const starting = () => processes.withNeeded(named.filter((process) => process.isDown));
-    await this.#refresh(() => [...named, ...starting()], warn);
+    await this.#refresh(() => [...named, ...starting()], rereading);
     return this.#untilRestarted(named, () => processes.restart(named, starting()));
   }
 
@@ -201,17 +218,13 @@ export class Commands {
   }
 
   /** Applies the current files to the `chosen` and the waiting processes. Invalid files change nothing. */
-  async #refresh(chosen: () => readonly SupervisedProcess[], warn?: Warn): Promise<void> {
+  async #refresh(chosen: () => readonly SupervisedProcess[], rereading: Rereading): Promise<void> {
     const { processes, files } = this.#run;
     const before = processes.all.map(({ spec }) => spec);
-    const warnOfStale = (code: 'stale-settings' | 'stale-pipe', message: string): void => {
-      warn?.({ code, message });
-      chosen()[0]?.note(message.replaceAll('\n', '; '));
-    };
-    const read = await files.current(before, (text) => warnOfStale('stale-pipe', text));
+    const read = await files.current(before, rereading);
     // Another command may have brought newer settings meanwhile.
-    if (processes.all.some(({ spec }) => !before.includes(spec))) return this.#refresh(chosen, warn);
-    if (!read.ok) return warnOfStale('stale-settings', `keeping the old settings: ${read.error}`);
+    if (processes.all.some(({ spec }) => !before.includes(spec))) return this.#refresh(chosen, rereading);
+    if (!read.ok) return rereading.tell({ code: 'stale-settings', message: `keeping the old settings: ${read.error}` });
     const fresh = new Map(read.value.map((spec) => [spec.name, spec]));
     // New settings may name further dependencies, which are then chosen too.
     for (let left = -1; left !== fresh.size; ) {
@@ -221,6 +234,7 @@ export class Commands {
         if (spec !== undefined && fresh.delete(spec.name)) process.adopt(spec);
       }
     }
+    this.#tellOfVariables(before, rereading);
     if (fresh.size < read.value.length) this.#run.changed();
     processes.specsAdopted();
   }
@@ -237,9 +251,10 @@ export class Commands {
           process.spec !== spec &&
           (process.spec.entry === spec.entry || (process.spec.endpoint !== null && spec.endpoint !== null)),
       );
+    const rereading = this.#rereading(processes);
     const restart: Restart = async (some) => {
       const wanted = () => some.filter((process) => !isKeptDown(process));
-      if (some.length > 0) await this.#refresh(wanted);
+      if (some.length > 0) await this.#refresh(wanted, rereading);
       return this.#untilRestarted(wanted(), () => this.#run.processes.restart(wanted()));
     };
     const rolling = processes.filter((process) => isRunning(process) && hasOthers(process));
@@ -316,11 +331,18 @@ export class Commands {
   }
 
   /** Rereads the files and applies them. An error changes nothing, unless it begins with "reloaded". */
-  reload(): Promise<Result<ReloadPlan, string>> {
+  reload(warn?: Warn): Promise<Result<ReloadPlan, string>> {
     return this.#inTurn(async () => {
-      const { files } = this.#run;
-      const specs = await files.read();
-      return specs.ok ? this.#apply(specs.value, (plan) => files.applied(plan), 'reloaded, but ') : specs;
+      const { files, processes } = this.#run;
+      const rereading = this.#rereading([], warn);
+      const specs = await files.read(rereading);
+      if (!specs.ok) return specs;
+      const before = processes.all.map(({ spec }) => spec);
+      const applied = (plan: ReloadPlan) => {
+        files.applied(plan);
+        this.#tellOfVariables(before, rereading);
+      };
+      return this.#apply(specs.value, applied, 'reloaded, but ');
     });
   }
 

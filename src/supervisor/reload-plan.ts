@@ -43,28 +43,26 @@ export function isSameProgram(before: ProcessSpec, after: ProcessSpec): boolean 
   return programText(before) === programText(after) && !referencedVariables(after.command).some(hasMoved);
 }
 
-/**
- * Returns a comparison key for a program. It omits the address variables, so that adding or removing a process restarts
- * no other: they get the new addresses at their next start. A generated member's bootstrap settings matter only until
- * it has data.
- */
+/** Returns a comparison key for a program. */
 function programText(spec: ProcessSpec): string {
-  const { command, cwd, env, tty, wrapper, generated } = spec;
+  const { command, cwd, tty, wrapper } = spec;
+  const variables = [...ownVariablesOf(spec)].sort(([a], [b]) => (a < b ? -1 : 1));
+  return JSON.stringify([command, cwd, tty, wrapper, restartingSettings(spec), variables]);
+}
+
+/**
+ * Returns the variables whose change restarts a process. They omit the address variables, so that adding or removing a
+ * process restarts no other process: those get the new addresses at their next start. A generated member's bootstrap
+ * settings matter only until the member has data.
+ */
+export function ownVariablesOf({ env, generated }: ProcessSpec): ReadonlyMap<string, string | undefined> {
   const isLeftOut = (name: string) =>
     name === endpointsVariable ||
     name === testEndpointsVariable ||
     (name === 'ETCDCTL_ENDPOINTS' && env[name] === env[testEndpointsVariable]) ||
     name.startsWith('CLUSTERCTL_PORT_') ||
     (generated !== null && (name === 'ETCD_INITIAL_CLUSTER' || Object.hasOwn(joiningEnv, name)));
-  const variables = Object.entries(env).filter(([name, value]) => value !== undefined && !isLeftOut(name));
-  return JSON.stringify([
-    command,
-    cwd,
-    tty,
-    wrapper,
-    restartingSettings(spec),
-    variables.sort(([a], [b]) => (a < b ? -1 : 1)),
-  ]);
+  return new Map(Object.entries(env).filter(([name, value]) => value !== undefined && !isLeftOut(name)));
 }
 
 function restartingSettings(spec: ProcessSpec): readonly unknown[] {

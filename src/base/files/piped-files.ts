@@ -3,14 +3,17 @@
  * but a run reads its files many times. So the text stays in this process, and reaches no file and no argument.
  *
  * - A descriptor, such as `-`, `/dev/stdin` or the `/dev/fd/63` of `<(…)`, is read once.
- * - A named pipe is read once, and again when `withPipes` renews it.
+ * - A named pipe is read once, and again when `withPipes` renews it. It keeps its text if a renewal fails or is empty,
+ *   as with a locked password manager, or if the pipe is gone, as after `sops exec-file`.
  */
 import { spawn } from 'node:child_process';
-import { fstatSync, statSync } from 'node:fs';
+import { existsSync, fstatSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import { type DecodedText, decodeText } from '../decode-text.ts';
 import { parseObject } from '../json-check.ts';
+import { type Hint, qualifier } from '../qualifier.ts';
+import type { Result } from '../result.ts';
 import { SerialQueue } from '../serial-queue.ts';
 import { tryOr } from '../try-or.ts';
 import { readPipe } from './read-pipe.ts';
@@ -24,8 +27,15 @@ export interface PipeWait {
   say(text: string): void;
   /** How long all writers together may take. By default there is no limit. */
   readonly timeoutMs?: number;
-  /** If present, named pipes are read again. It is called for each one whose old text stays. */
-  onUnrenewed?(problem: string): void;
+  /** If present, named pipes are read again. It is called for each pipe whose old text stays. */
+  onUnrenewed?(pipe: UnrenewedPipe): void;
+}
+
+export interface UnrenewedPipe {
+  /** The path and the reason. */
+  readonly problem: string;
+  /** True if the read has failed or timed out, so a writer may still have a newer text. False if the pipe was empty or gone. */
+  readonly hasFailed: boolean;
 }
 
 /** Set for a child process whose standard input has the `PipedFiles` of its parent, as JSON. */
@@ -54,14 +64,22 @@ export function descriptorOf(file: string): number | null {
   return file === '-' || file === '/dev/stdin' ? 0 : number === undefined ? null : Number(number);
 }
 
-/** Whether the file is a descriptor or a named pipe. */
+/** Whether the file is a descriptor or a named pipe. A pipe that has been read still counts after its removal. */
 export function isPiped(file: string): boolean {
-  return descriptorOf(file) !== null || tryOr(() => statSync(file).isFIFO(), false);
+  return descriptorOf(file) !== null || tryOr(() => statSync(file).isFIFO(), contents.has(keyOf(file)));
+}
+
+/** Whether the file exists, or is a pipe whose text is in memory. */
+export function hasProjectFile(file: string): boolean {
+  return existsSync(file) || contents.has(keyOf(file));
 }
 
 /** Reads a file as `readTextFile` does, but a pipe only once. Throws the same errors. */
 export function readProjectFile(file: string, bytesMax = textBytesMax): DecodedText {
-  const bytes = isPiped(file) ? pipedBytes(file) : readBytes(file, bytesMax);
+  const isPipe = isPiped(file);
+  // The old text of a pipe must not come back when the regular file in its place is deleted.
+  if (!isPipe) contents.delete(keyOf(file));
+  const bytes = isPipe ? pipedBytes(file) : readBytes(file, bytesMax);
   if (bytes.length > bytesMax) throw tooLong(file, bytesMax);
   return decodeText(bytes);
 }
@@ -92,15 +110,22 @@ export function withPipes<T>(read: () => Promise<T>, wait: PipeWait): Promise<T>
         const saying = setTimeout(() => wait.say(waitText(file)), sayAfterMs);
         const bytes = await readPipe(descriptorOf(file) ?? file, Math.max(timeoutMinMs, endMs - performance.now()));
         clearTimeout(saying);
-        if (bytes.ok) contents.set(key, bytes.value);
-        else if (state.outdated.has(key)) wait.onUnrenewed?.(`${file}: ${bytes.error.message}`);
+        const unrenewed = state.outdated.delete(key) ? unrenewedPipe(file, bytes) : null;
+        if (unrenewed !== null) wait.onUnrenewed?.(unrenewed);
+        else if (bytes.ok) contents.set(key, bytes.value);
         else state.failures.set(key, bytes.error);
-        state.outdated.delete(key);
       }
     } finally {
       pending = null;
     }
   });
+}
+
+/** Returns a hint if the file is a pipe that has been read, and has had no text. */
+export function emptyPipeHints(file: string): readonly Hint[] {
+  const bytes = contents.get(keyOf(file));
+  const text = 'this pipe was empty: check its writer, such as a password manager that is locked';
+  return bytes !== undefined && isBlank(bytes) ? [qualifier('empty-pipe', text, file)] : [];
 }
 
 export function hasNamedPipes(): boolean {
@@ -129,6 +154,22 @@ export function adoptPipedFilesOfParent(): void {
   if (process.env[pipedFilesVariable] === undefined) return;
   delete process.env[pipedFilesVariable];
   adoptPipedFiles(parseObject(readBytes(0, Number.POSITIVE_INFINITY).toString()) ?? {});
+}
+
+/** Returns why a named pipe keeps its old text after this read, or null if the read replaces the text. */
+function unrenewedPipe(file: string, read: Result<Buffer, Error>): UnrenewedPipe | null {
+  if (read.ok) {
+    const isLoss = isBlank(read.value) && !isBlank(contents.get(keyOf(file)));
+    return isLoss ? { problem: `${file}: the pipe was empty`, hasFailed: false } : null;
+  }
+  return existsSync(file)
+    ? { problem: `${file}: ${read.error.message}`, hasFailed: true }
+    : { problem: `${file}: the pipe is gone`, hasFailed: false };
+}
+
+/** `echo "$(decrypt)"` writes a line feed even if the command fails. */
+function isBlank(bytes: Buffer | undefined): boolean {
+  return (bytes?.toString().trim() ?? '') === '';
 }
 
 function pipedBytes(file: string): Buffer {

@@ -64,10 +64,24 @@ export interface ControlRequest extends StartingRequest {
 /** An unexpected result of a request that was carried out. */
 export interface ControlWarning {
   /** `exited`: a process without a ready check exited with code 0, so it may be a task. */
-  readonly code: 'stale-settings' | 'stale-pipe' | 'failed' | 'exited' | 'not-ready' | 'run-ended';
+  readonly code:
+    | 'stale-settings'
+    | 'stale-pipe'
+    | 'overridden-edit'
+    | 'env-file'
+    | 'failed'
+    | 'exited'
+    | 'not-ready'
+    | 'run-ended';
   readonly message: string;
   /** An excerpt of what the process printed before it exited. */
   readonly output?: string;
+}
+
+/** An expected result of a request that its user wants to know. */
+export interface ControlNote {
+  readonly code: 'changed-variables';
+  readonly message: string;
 }
 
 /** The sources of the variables of a run. Paths are absolute, and null means the default. */
@@ -274,6 +288,8 @@ export type ControlReply =
       readonly holdings?: readonly Holdings[];
       /** Absent if there are none. */
       readonly warnings?: readonly ControlWarning[];
+      /** Absent if there are none. */
+      readonly notes?: readonly ControlNote[];
       /** The names of the request, with the process in place of each `leader` or `infra1`. */
       readonly names?: readonly string[];
     }

@@ -262,7 +262,9 @@ export class FileTree {
     if (hasFolder && paths.enters(path))
       folder.folders.set(name, this.#newFolder(path, { isTop: isLink || this.#passages.has(folder), isLink }, scan));
     const stat = isFile && isSymlink && paths.follows(path) ? targetOf : statsOf;
-    this.#updateFile(folder, name, isFile ? stat(path) : undefined, scan);
+    const stats = isFile ? stat(path) : undefined;
+    // A restart reads an env file that is a named pipe, which changes the pipe's time and would cause the next restart.
+    this.#updateFile(folder, name, stats?.isFIFO() === true ? undefined : stats, scan);
   }
 
   #updateFile(folder: Folder, name: string, stats: Stats | undefined, scan: Scan): void {

@@ -77,6 +77,20 @@ describe.each([process.platform === 'darwin' ? 'tree' : 'folders', 5] as const)(
     expect(tree.size).toBe(2);
   });
 
+  it('ignores a named pipe, whose time changes at each read, and which its writer may replace', async () => {
+    const { folder, at, write } = project('a');
+    execFileSync('mkfifo', [at('.env'), at('target')]);
+    fs.symlinkSync(at('target'), at('link'));
+    const { expectChanged } = await mirror(folder, ['.env', 'link', 'a'], method);
+    for (const name of ['.env', 'target']) fs.utimesSync(at(name), 1, 1);
+    write('a', 'changed');
+    await expectChanged('a');
+    fs.rmSync(at('.env'));
+    execFileSync('mkfifo', [at('.env')]);
+    write('a', 'changed again');
+    await expectChanged('a');
+  });
+
   it('follows only the symbolic link with which a pattern begins', async () => {
     const { folder, at, write } = project('real/a.ts', 'other/b.ts');
     fs.symlinkSync(at('real'), at('src'));
