@@ -450,6 +450,11 @@ const table = {
     meaning: 'an env file or `clusterctl.yaml` is [a pipe](env-files.md#pipes) that has had no text',
     remedy: 'unlock the password manager, or repair the command that writes the pipe',
   },
+  'command-env': {
+    level: 'hint',
+    meaning: 'the files of `clusterctl test --env` reach the processes, but [not the command](env-files.md#tests)',
+    remedy: 'begin the command with `clusterctl exec`, if it needs their variables',
+  },
   'repeated-flag': {
     level: 'hint',
     meaning: 'a flag that takes one value is given several times, so only its last value is used',

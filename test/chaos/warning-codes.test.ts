@@ -156,7 +156,7 @@ const producers: Readonly<Record<string, string>> = {
   'chaos/search/verdict': 'undecided-trial',
   'chaos/verdict/atomic-searches': 'open-question not-covered untested caveat',
   'chaos/verdict/sightings': 'search-stopped unexplained-failure',
-  'cli/hints': 'other-command degraded-cluster unused-procfile',
+  'cli/hints': 'other-command degraded-cluster unused-procfile command-env',
   'cli/repeated-flags': 'repeated-flag',
   'cli/wait': 'health-only',
   'e2e/chaos/sabotages.slow': 'reused-election silent-process',

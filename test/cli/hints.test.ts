@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { qualifier } from '../../src/base/qualifier.ts';
+import { commandEnvHints } from '../../src/cli/command-env.ts';
 import { eventsGone } from '../../src/cli/observed-run.ts';
 import { becomeReady } from '../../src/cli/run-task.ts';
 import { unusedProcfileHints } from '../../src/cli/unused-procfile.ts';
@@ -57,5 +58,16 @@ it.each([
 
   expect(await unusedProcfileHints({ ...defaultOptions, members: 3 }, [])).toMatchObject(
     advice === undefined ? [] : [{ code: 'unused-procfile', text: expect.stringContaining(advice) }],
+  );
+});
+
+it.each<[string[][] | null, string, string | undefined]>([
+  [[['a', 'b'], ['c']], 'npm test', 'a, b and c'],
+  [[['a']], 'npx clusterctl exec npm test', undefined],
+  [[[]], 'npm test', undefined],
+  [null, 'npm test', undefined],
+])('test with the env files %j and the command %s names %s', (files, line, named) => {
+  expect(commandEnvHints(files, line.split(' '))).toMatchObject(
+    named === undefined ? [] : [{ code: 'command-env', text: expect.stringContaining(named) }],
   );
 });

@@ -6,6 +6,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { isolatedRun } from '../../run/isolated.ts';
 import { procfileOf } from '../../run/options.ts';
 import { defineCommand, type Invocation } from '../command.ts';
+import { commandEnvHints } from '../command-env.ts';
 import { complain, misused, quoteOutput } from '../complain.ts';
 import { described, switchFlag, valuesOf } from '../flags.ts';
 import { runHere } from '../run-here.ts';
@@ -21,7 +22,8 @@ const details = `Runs CMD when all processes are ready, and exits with the code 
 124 if they are not ready within --timeout. A failure prints the last faults,
 exits and lines of the processes. Each run has its own state folder and free
 ports, which CMD finds in variables: clusterctl help variables.
-Other data that your files name is shared with clusterctl start.`;
+Other data that your files name is shared with clusterctl start.
+Env files reach only the processes; for CMD too, write -- clusterctl exec CMD.`;
 
 /** The run is named by its own state folder, and lasts as long as the command. */
 const { 'rpc-port': _, 'exit-on-stop': __, ...ofRun } = runFlags;
@@ -53,7 +55,7 @@ export const command = defineCommand({
 });
 
 /** Resolves to the exit code of the command, or to the reason why it never ran, as an exit code. */
-async function test({ words, flags, settings }: Invocation<typeof ownFlags>): Promise<number> {
+async function test({ words, flags, typed, settings }: Invocation<typeof ownFlags>): Promise<number> {
   if (words.join('').trim() === '') return misused('test needs a command: clusterctl test --members 3 -- npm test');
   const warningPolicy = mergedPolicy(lenientPolicy, policyOf(flags));
   const options = { ...runOptions(flags), fsync: flags.fsync, warningPolicy };
@@ -65,6 +67,7 @@ async function test({ words, flags, settings }: Invocation<typeof ownFlags>): Pr
   ]);
   const warnings = new TestWarnings(warningPolicy);
   for (const hint of await unusedProcfileHints(options, settings)) warnings.report(hint);
+  for (const hint of commandEnvHints(typed.has('env') ? options.envFiles : null, words)) warnings.report(hint);
   const [program = '', ...args] = words;
   // A single word is a line for the shell, as with exec.
   const [file, rest] = args.length === 0 ? ['/bin/sh', ['-c', program]] : [program, args];
