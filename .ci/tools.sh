@@ -41,6 +41,7 @@ tools() {
 }
 
 # Unpacks Debian's Docker, so that no service starts, and adds Compose. test/engines/with-docker.sh runs them.
+# test/interop/compose-env.test.ts compares env files with the newer Compose.
 docker_tools() (
   local folder=$programs/docker place
   apt iptables iproute2 libseccomp2 libdevmapper1.02.1 busybox-static redis-server || exit

@@ -44,8 +44,12 @@ it.each(['systemd', 'upstart', 'supervisord', 'launchd', 'compose', 'kubernetes'
   'the export for %s has the same values, and none of the shell',
   async (format) => {
     const { succeed, flags } = composeProject();
-    await succeed(`NOT_SET=shell db_host=shell clusterctl export ${format} out --app shop --image shop:1 -p 7100 ${flags}`);
-    const text = await succeed('cat out/*');
+    await succeed(
+      `NOT_SET=shell db_host=shell clusterctl export ${format} out --app shop --image shop:1 -p 7100 ${flags}`,
+    );
+    const written = await succeed('cat out/*');
+    // A Secret of Kubernetes has its values in base64.
+    const text = `${written}${written.match(/(?<=: "?)[\w+/]+=*/g)?.map((word) => Buffer.from(word, 'base64'))}`;
     for (const value of ['pg://db.test/app', 'after-base', 'at-7100', 'own-db.test']) expect(text).toContain(value);
   },
 );

@@ -9,9 +9,18 @@ import { isFull } from '../../support/sweep.ts';
 const quick = ['guides/goreman'];
 const slow = [
   ...['first-cluster', 'first-project', 'init', 'scripts'].map((name) => `guides/${name}`),
-  ...['clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording', 'scenarios', 'session', 'settings'].map(
-    (name) => `reference/${name}`,
-  ),
+  ...[
+    'clusters',
+    'dashboard',
+    'env-files',
+    'etcdctl',
+    'faults',
+    'observing',
+    'recording',
+    'scenarios',
+    'session',
+    'settings',
+  ].map((name) => `reference/${name}`),
 ];
 const pathOf = (page: string): string => `docs/${page}.md`;
 const pages = [...quick.map(pathOf), ...(isFull ? ['README.md', ...slow.map(pathOf)] : [])];
