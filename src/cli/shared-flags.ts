@@ -60,7 +60,7 @@ export const fileFlags = {
   ...grouped('Project', {
     config: textFlag('Settings of processes (default clusterctl.yaml)', files),
     env: envFlag,
-    'env-rules': optional(taking('RULES', choiceFlag('How env files are read', ...envRulesNames))),
+    'env-rules': optional(choiceFlag('How env files are read', ...envRulesNames)),
   }),
 };
 

@@ -1,11 +1,14 @@
 /** What becomes of a flag that is given several times. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { noticeText } from '../../src/base/notice.ts';
 import { flagWarnings } from '../../src/cli/arguments.ts';
 import { listAllCommands } from '../../src/cli/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
 import { valuesOf } from '../../src/cli/flags.ts';
+import { readScenarios } from '../../src/cli/read-scenarios.ts';
 import { parseFault, repeatedFlagHints } from '../../src/faults/planning/parse.ts';
+import { parseFaultLine } from '../../src/library/fault-line.ts';
+import { enterProject } from '../run/env-project.ts';
 import { parsed } from './command-line.ts';
 
 const all = await listAllCommands(commands);
@@ -75,4 +78,17 @@ it.each<[string, string[]]>([
   const words = line.split(' ');
   expect(parseFault(words).ok).toBe(true);
   expect(repeatedFlagHints(words).map(({ text }) => text.split(' ')[0])).toEqual(flags);
+});
+
+it('a step of a scenario and a line of the library get the hint too', async () => {
+  const line = 'pause etcd1 --for 1s --for 2s';
+  enterProject({ 's.yaml': `cluster: { members: 1 }\nsteps:\n  - fault: ${line}` });
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  onTestFinished(() => write.mockRestore());
+  const read = await readScenarios(['s.yaml'], { etcd: null, members: null, formation: null, procfile: null });
+  expect(read).toMatchObject({ value: [{ qualifiers: [{ code: 'repeated-flag', place: 's.yaml:3' }] }] });
+
+  const report = vi.fn();
+  expect(parseFaultLine(line, report)).toMatchObject({ forMs: 2_000 });
+  expect(report.mock.calls).toMatchObject([[{ code: 'repeated-flag' }]]);
 });
