@@ -25,18 +25,20 @@ const sharedByMember = ['api', 'member-metrics', 'paths', 'peers', 'ports'].map(
   (file) => `src/server/member/${file}.ts`,
 );
 
-/** The folders of `src`. Each imports only later ones. The member and the supervisor do not import each other. */
+/**
+ * The folders of `src`. Each folder imports only later folders. The member and the supervisor do not import each other.
+ */
 const folders = ['cli', 'library', 'ui', 'chaos', 'run', 'faults', 'supervisor', 'server', 'etcd', 'base'];
 
-/** The files of `src/etcd` that say what a member is, for those who only watch it. */
+/** The files of `src/etcd` that say what a member is, for code that only watches members. */
 const aboutMembers = ['admin-protocol', 'member-endpoint', 'member-status'].map((file) => `src/etcd/${file}.ts`);
 
-/** The releases, recoveries and alarms that a member can have. Everything above `src/base` may import them. */
+/** The releases, recoveries and alarms that a member can have. Everything above `src/base` may import these files. */
 const memberChoices = ['src/etcd/releases.ts', 'src/etcd/recovery.ts', 'src/etcd/alarms.ts'];
 
 /**
- * The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for it. The
- * layers within `src/base` must be listed individually.
+ * The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for that layer.
+ * The layers within `src/base` must be listed individually.
  */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/base': [],
@@ -157,7 +159,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/etcd/proto',
     'src/base',
   ],
-  // Recipes on top of the API, which the services offer them in process.
+  // Recipes on top of the API, which the services offer to the recipes in process.
   'src/server/concurrency': ['src/etcd/grpc', 'src/etcd/proto', 'src/base'],
   'src/server/grpc/services': [
     'src/server/grpc',
@@ -239,7 +241,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/etcd/proto',
     'src/base',
   ],
-  // etcd's tools: what they share, the one for files, which uses the member's own code for them, and the client.
+  // etcd's tools: their shared code, etcdutl, which uses the member's own code for its files, and etcdctl.
   'src/cli/etcd-tools/cobra': [
     'src/base/launch',
     'src/server/log',
@@ -297,7 +299,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/files',
     'src/base',
   ],
-  // Programs import this. It asks a supervisor, as the commands do.
+  // Programs import the library. The library asks a supervisor, as the commands do.
   'src/library': [
     'src/base/launch',
     'src/chaos/history/time-axis.ts',
@@ -324,7 +326,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/files/piped-files.ts',
     'src/base',
   ],
-  // These two run in the host, and in `clusterctl test`.
+  // These two files run in the host, and in `clusterctl test`.
   'src/library/summary-recorder.ts': [
     'src/chaos/runner/logs',
     'src/library/summary.ts',
@@ -349,7 +351,10 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** These import no packages. Other files whose first comment says "Pure." may import packages that only compute. */
+/**
+ * These folders and files import no packages. Other files whose first comment says "Pure." may import packages that
+ * only compute.
+ */
 const pureFolders = [
   ...memberChoices,
   'src/base',
@@ -518,7 +523,7 @@ function folderOf(file: string): string {
   return file.split('/')[1] ?? '';
 }
 
-/** Returns the cycles that a depth-first search meets, each as the files on it. */
+/** Returns the cycles that a depth-first search meets, each as the files on the cycle. */
 function cyclesAmong(all: readonly string[], neededBy: (node: string) => readonly string[]): string[] {
   const cycles: string[] = [];
   const done = new Set<string>();
@@ -587,7 +592,7 @@ describe('the source tree', () => {
     expect(cyclesAmong(allFiles, neededBy)).toEqual([]);
   });
 
-  it('has ten folders, each of which imports only those below it', () => {
+  it('has ten folders, each of which imports only the folders below it', () => {
     expect([...new Set(shipped.map(folderOf))].sort()).toEqual(folders.toSorted());
     const upwards = shipped.flatMap((file) =>
       neededBy(file)
@@ -626,7 +631,7 @@ describe('the source tree', () => {
     expect(readers.map((file) => posix.basename(file)).sort()).toEqual(['run-scenario.ts', 'waits.ts']);
   });
 
-  // `complain()` takes no warning, so these three rules leave only the lists to print one.
+  // `complain()` takes no warning, so these three rules leave only the lists to print a warning.
   describe('prints a warning of a test only from its list:', () => {
     const withText = (pattern: RegExp) =>
       shipped
@@ -650,7 +655,7 @@ describe('the source tree', () => {
           'src/chaos/search/{process-lab,report,result}.ts',
           'src/cli/{chaos-screen,complain,read-scenarios,scenario-play,session/serve,test-warnings,warn}.ts',
           'src/library/{host-loop,warnings}.ts',
-          // These two quote the notices of an invalid file in their error.
+          // These two files quote the notices of an invalid file in their error.
           'src/{chaos/runner/lint/lint,run/files}.ts',
         ]
           .flatMap(expandBraces)

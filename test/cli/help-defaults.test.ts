@@ -48,7 +48,7 @@ const unit = exported('systemd', 'app-web.1.service');
 const environment = clusterctl('exec', 'env');
 const bundledEtcd = clusterctl('exec', 'sh', '-c', 'realpath "$(command -v etcd)"');
 
-/** Returns whether the command uses the `shown` default. `options` are those of the command without any flag. */
+/** Returns whether the command uses the `shown` default. `options` are the options of the command without any flag. */
 type Comparison = (shown: string, options: RunOptions) => boolean;
 
 const isTime = (ms: number) => (shown: string) => durationMs(shown) === ms;

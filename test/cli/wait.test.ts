@@ -52,7 +52,7 @@ describe('a wait for all to be ready', () => {
   const web = status('web', { state: 'stopped' });
   const migrate = status('migrate', { state: 'stopped', exit: { code: 1, signal: null }, outcome: 'failed' });
 
-  it('ends if a process has failed, although one before it was never started', () => {
+  it('ends if a process has failed, although an earlier process was never started', () => {
     const reason = 'migrate exited with code 1, and will not be ready';
     expect(whyDown([status('db', { ready: true }), web, migrate], [])).toEqual({ type: 'never', reason });
   });
@@ -64,7 +64,7 @@ describe('a wait for all to be ready', () => {
 
   it('goes on while a process may still become ready', () => {
     expect(whyDown([web, status('slow', {})], [])).toEqual({ type: 'later', reason: 'web is stopped' });
-    // Many programs exit with a code of their own when they are told to end, and somebody may start them again.
+    // Many programs exit with a code of their own when they are told to end, and somebody may start the programs again.
     const told = status('told', { state: 'stopped', exit: { code: 143, signal: null } });
     expect(whyDown([told], [])).toEqual({ type: 'later', reason: 'told is stopped' });
     expect(

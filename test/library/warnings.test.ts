@@ -24,7 +24,7 @@ it('a fault on a service that has shown no effect yet gets a hint', () => {
   expect(shown).toMatchObject([{ code: 'no-effect-yet', text: 'nobody has called db' }]);
 });
 
-it('stack gets its hint also if it accepts an earlier warning about data', () => {
+it('accepting the code stack gets its hint also if that code covers an earlier warning about data', () => {
   const shown: string[] = [];
   const warnings = new Warnings({ failOnWarnings: true, acceptWarnings: [] }, ({ code }) => shown.push(code));
   warnings.add([qualifier('changes-data', 'a')]);

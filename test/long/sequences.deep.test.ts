@@ -1,4 +1,4 @@
-/** All election sequences on real members, and whole searches that use them. */
+/** All election sequences on real members, and whole searches that use the sequences. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -11,7 +11,7 @@ const sequence = (name: string) => join(root, 'examples/chaos/elections', `${nam
 const real = process.env['REAL_ETCD_DIR'];
 const etcds = ['bundled', ...(real === undefined ? [] : [join(real, 'etcd')])];
 
-/** Real etcd reports no role during a held sync, and a search does not give it that sequence. */
+/** Real etcd reports no role during a held sync, and a search does not give real etcd that sequence. */
 const namesFor = (etcd: string) => sequenceNames.filter((name) => name !== 'held-sync' || etcd === 'bundled');
 
 it.for(etcds.flatMap((etcd) => namesFor(etcd).map((name) => [name, etcd] as const)))(

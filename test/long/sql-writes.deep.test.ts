@@ -31,7 +31,7 @@ const canRun = process.getuid?.() === 0 && [installations, '/usr/sbin/mariadbd',
 const python = ['/usr/bin/python3', join(import.meta.dirname, 'sql-drivers/run.py')] as const;
 const node = [process.execPath, join(import.meta.dirname, 'sql-drivers/run.cjs')] as const;
 
-/** The functions that an application calls, except those that write large objects. */
+/** The functions that an application calls, except the functions that write large objects. */
 const catalogueQueries: Readonly<Record<Server, string>> = {
   postgres: `select distinct proname from pg_proc
     where pronamespace = 'pg_catalog'::regnamespace and proname ~ '^[a-z]'
@@ -178,7 +178,7 @@ describe.skipIf(!canRun)('recorded writes (needs root, PostgreSQL, MariaDB and t
   it.each([
     ['postgres', 'postgres'],
     ['mariadb', 'mysql'],
-  ] as const)('take no function in the catalogue of %s for a stored one', async (server, dialect) => {
+  ] as const)('take no function in the catalogue of %s for a stored function', async (server, dialect) => {
     const names = (await direct(server, catalogueQueries[server])).stdout.split('\n');
     const isStored = (name: string) => storedFunctionIn(tokenize(`select ${name}()`, dialect)[0] ?? [], dialect);
     expect(names.length).toBeGreaterThan(200);

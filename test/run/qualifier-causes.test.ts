@@ -1,4 +1,7 @@
-/** Plants each cause that the files or the machine of a test can have, and reads its code. No process starts. */
+/**
+ * Plants each cause that the files or the machine of a test can have, and reads the code of the resulting qualifier. No
+ * process starts.
+ */
 
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
@@ -118,7 +121,7 @@ it.each<[QualifierCode, Files]>([
     'bypassed-cluster',
     { Procfile: `${etcd}\nweb: serve`, '.env': `CLUSTERCTL_ENDPOINTS=http://127.0.0.1:${otherPort}` },
   ],
-])('%s is the code for %j, and with failOnWarnings no process starts unless it is accepted', async (code, files) => {
+])('%s is the code for %j, and with failOnWarnings no process starts unless accepted', async (code, files) => {
   write(files);
   expect(await open({ warningPolicy: { ...strict, acceptWarnings: ['ignored-file'] } })).toBe('undecided');
   expect(codes).toEqual([code]);

@@ -69,7 +69,7 @@ const result: ScenarioResult = {
   checks: [lost, { ...lost, name: 'linearizable', code: null, outcome: 'passed', detail: 'all is well', witness: [] }],
 };
 
-/** Returns a result in which every text of a user is this one. */
+/** Returns a result in which every text of a user is `text`. */
 function withText(text: string): ScenarioResult {
   const witness = lost.witness.map((entry) => ({ ...entry, who: text, request: text, answer: text }));
   return {
@@ -176,7 +176,7 @@ it('leads with a failed step, although all checks passed, and then with the last
   expect(junitXml([failed])).toContain('Error: THE CAUSE</system-out>');
 });
 
-it('blames a crash before the step that failed because of it', () => {
+it('blames a crash before the step that failed because of the crash', () => {
   const crashed = {
     steps: [step('run curl', 4, 'failed')],
     checks: [lost, { ...lost, name: 'process web', kind: 'process' as const }],

@@ -146,7 +146,10 @@ describe('a doubtful form that the first pass has trusted', () => {
   const timeout: Response = [200, '{"Err":"Timeout"}'];
   const noKey: Response = [200, '{"Err":"NoKey"}'];
 
-  /** Returns a function that weighs and records a response of the only node. The first is that of the first pass. */
+  /**
+   * Returns a function that weighs and records a response of the only node. The first response belongs to the first
+   * pass.
+   */
   function responder(forms: ResponseForms, type: OperationType) {
     let call = 0;
     return ([status, body = '']: Response): Reply['type'] => {

@@ -50,7 +50,7 @@ describe('steps on single members', () => {
     ['{ names: { a: leader } }, { fault: elect a --voters a }', 'cannot be a majority of 3'],
   ])('refuses %s', (steps, problem) => expect(problemsOf(steps)).toContain(problem));
 
-  it('requires a single Raft, and a load that can write to it', () => {
+  it('requires a single Raft, and a load that can write to the Raft', () => {
     const kv = membersOf('kv', ['x', 'y', 'z']);
     expect(problemsOf('{ wait: etcd2 is leader }', etcd.slice(1))).toContain('requires a Raft');
     expect(problemsOf('{ names: { a: leader } }', [])).toContain('requires etcd or a declared cluster');
@@ -61,7 +61,7 @@ describe('steps on single members', () => {
     expect(problemsOf('{ names: { a: leader } }, { fault: pause a }, { wait: a is in the term of y }', kv)).toBe('');
   });
 
-  it('scales times to the election timeout, and names them as they are written', () => {
+  it('scales times to the election timeout, and names the times as they are written', () => {
     const text =
       'steps: [{ sequence: [{ wait: 0.5 timeouts }, { fault: kill e1, for: 2 timeouts }, { wait: e1 is up }] }]';
     const parsed = parseScenario('s.yaml', text);
@@ -129,7 +129,7 @@ describe('a state', () => {
     ['down is in the term of down', 'open'],
   ])('%s is %s', (text, outcome) => expect(check(text)).toBe(outcome));
 
-  it('takes a candidate whose term has stalled for one that asks for pre-votes', () => {
+  it('takes a candidate whose term has stalled for a candidate that asks for pre-votes', () => {
     expect(check('hidden campaigns in the term of new', { isStalled: true })).toBe('met');
   });
 

@@ -31,7 +31,7 @@ it('does not replay a saved finding whose fault has become impossible', async ()
   expect(run.mock.calls.map(([{ steps }]) => steps)).toEqual([[{ fault: 'restart app' }]]);
 });
 
-it('recognizes a crash by the cause id that 0.10.0 has written, unless it now fails with another error', async () => {
+it('recognizes a crash by the cause id that 0.10.0 has written, unless the scenario now fails with another error', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const text = 'run: ./shop';

@@ -34,7 +34,7 @@ function entry(state: Entry['state'], outcome: Entry['outcome'], rest: Partial<E
 }
 
 const [passed, waiting, missed] = [entry('done', 'passed'), entry('waiting', 'not-tried'), entry('done', 'not-tried')];
-const noted = entry('done', 'failed', { finding: { isNote: true } as Finding }); // only its presence counts
+const noted = entry('done', 'failed', { finding: { isNote: true } as Finding }); // only the finding's presence counts
 
 it.each([
   ['one trial of an essential has passed', [passed, waiting], [], []],

@@ -36,7 +36,7 @@ describe.each(isFull ? [1, 2, 3, 4] : [2])('a search of an atomic action with se
     expect(stacks).toBe(1);
   });
 
-  it('finds a missing row in a table that is named like a log, because its loss fails the action', async () => {
+  it('finds a missing row in a table that is named like a log, because the loss of the row fails the action', async () => {
     const commits = [orders, 'insert into ledger_log'];
     const { findings } = await search(seed, { storesIds, commits, calls: commits });
     expect(findings).toMatchObject([{ outcome: 'failed', writes: { missing: [{ target: 'ledger_log' }] } }]);
@@ -108,7 +108,7 @@ describe('a late decrement without an id that is retried', () => {
     expect(await searchWith(1_900, 'call --lose-request')).toMatchObject({ outcome: 'passed' });
   });
 
-  it.each([4_300, 4_700])('prevents a pass if it comes after %i ms, during another trial', async (lateMs) => {
+  it.each([4_300, 4_700])('prevents a pass if the retry comes after %i ms, during another trial', async (lateMs) => {
     expect((await searchWith(lateMs, 'call --lose-response')).outcome).not.toBe('passed');
   });
 });
@@ -178,7 +178,7 @@ it('a search keeps the stack of its essential trials for as long as a job is sto
   expect(stacks).toHaveBeenCalledTimes(1);
 });
 
-it('a search skips the reads between two writes once expect has failed at one of them', async () => {
+it('a search skips the reads between two writes once expect has failed at one of those reads', async () => {
   const { trials } = await search(1, {
     variant: 'half-write',
     calls: [orders, ...reads, items],

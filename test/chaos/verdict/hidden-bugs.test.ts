@@ -70,7 +70,7 @@ describe('wrong data', () => {
     ]);
   });
 
-  it('is blamed on the trial that has caused it, although a later trial of the stack has crashed', async () => {
+  it('is blamed on the trial that has caused the damage, although a later trial of the stack has crashed', async () => {
     const defect: Defect = (faults) =>
       faults.flatMap(({ command, toMs }) => [
         ...(command === 'kill leader' ? [{ ...lostWrite, when: moment(toMs - 1) }] : []),
@@ -135,7 +135,7 @@ describe('crashes', () => {
 describe('a member that does not start after a power failure', () => {
   const options = { hasData: true, forMs: 900_000, jobs: 2 };
   const losesPower = (script: unknown) => JSON.stringify(script).includes('--lose-unsynced');
-  /** The second bug shows only in a run that the first does not end. */
+  /** The second bug shows only in a run that the first bug does not end. */
   const behind =
     (first: Defect, second: Defect): Defect =>
     (faults, run) =>
@@ -154,7 +154,7 @@ describe('a member that does not start after a power failure', () => {
     expect(steered.filter(({ script }) => losesPower(script))).toEqual([]);
   });
 
-  it('makes the sequences that have ended in that crash run again, after those that have not run', async () => {
+  it('makes the sequences that have ended in that crash run again, after the sequences that have not run', async () => {
     const comeback = 'away during many writes';
     const defect = behind(crashAfterPowerFailure(0), failing(comeback, lostWrite));
     const { findings, runs, extent } = await simulateRaftSearch(defect, { ...options, jobs: 1 });

@@ -37,7 +37,7 @@ describe('a bug without a fault', () => {
     ]);
   });
 
-  it('does not hide the next one if it is a stale read, and each scenario has the guarantee that it broke', async () => {
+  it('does not hide the next bug if the first bug is a stale read, and each scenario has the guarantee that it broke', async () => {
     const defect: Defect = (faults, { consistency, startMs }) =>
       consistency === 'linearizable'
         ? [staleRead(startMs)]
@@ -54,7 +54,7 @@ describe('a bug without a fault', () => {
 });
 
 describe('a stale read under a fault', () => {
-  it('is blamed on the fault during which it happened, and the trials before that have passed', async () => {
+  it('is blamed on the fault during which the read happened, and the trials before that fault have passed', async () => {
     const { findings, trials, runs } = await simulateRaftSearch(during('--isolate'));
     expect(findings).toMatchObject([{ faults: 'partition --isolate leader, until a failover', failures: 3 }]);
     expect(trials.slice(0, 4).map(({ outcome }) => outcome)).toEqual(['passed', 'passed', 'failed', 'passed']);
@@ -78,7 +78,7 @@ describe('the scenario of a finding', () => {
   const underFault = (words: string, faults: readonly FaultPeriod[]) =>
     faults.some(({ command }) => command === words) ? [lostWrite] : [];
 
-  it('keeps rounds after 3 of 3 if it is a sequence, whose timing differs on an idle machine', async () => {
+  it('keeps rounds after 3 of 3 if the trial is a sequence, whose timing differs on an idle machine', async () => {
     const sequence = await simulateRaftSearch((_, { steps }) => inSequence('has been deposed', steps));
     const plain = await simulateRaftSearch((faults) => underFault('pause leader', faults));
     expect([sequence.findings, plain.findings]).toMatchObject([[{ failures: 3 }], [{ failures: 3 }]]);
@@ -105,7 +105,7 @@ describe('the scenario of a finding', () => {
 describe('the time of a search', () => {
   const isSequence = ({ faults }: { readonly faults: string }) => faults === 'sequence';
 
-  it('goes to the election sequences before slow repetitions, which follow them', async () => {
+  it('goes to the election sequences before slow repetitions, which follow the sequences', async () => {
     const defect: Defect = (faults) => (faults.some(({ command }) => command === 'pause leader') ? [lostWrite] : []);
     const { runs, extent, findings } = await simulateRaftSearch(defect, { forMs: 330_000, failedRunMs: 80_000 });
     const lastSequence = runs.findLastIndex(isSequence);
@@ -126,7 +126,7 @@ describe('the time of a search', () => {
     expect(sequencesBefore).toHaveLength(8);
   });
 
-  it('goes to the essential trials before the repetitions of a stale read without faults, if it is too short for both', async () => {
+  it('goes to the essential trials before the repetitions of a stale read without faults, if the time is too short for both', async () => {
     const defect: Defect = (_, { consistency, startMs }) =>
       consistency === 'linearizable' ? [staleRead(startMs)] : [];
     const { runs, findings } = await simulateRaftSearch(defect, { startsBroken: true, forMs: 45_000 });
@@ -134,7 +134,7 @@ describe('the time of a search', () => {
     expect(findings).toMatchObject([{ outcome: 'failed', faults: '' }]);
   });
 
-  it('is named if it was too short for the election sequences, and is then enough', async () => {
+  it('is named if the time was too short for the election sequences, and is then enough', async () => {
     const { summaryLines } = await simulateRaftSearch(() => [], { forMs: 40_000 });
     const [, minutes] = /election sequences did not run for lack of time: --for (\d+)m/.exec(summaryLines.join()) ?? [];
     const { extent } = await simulateRaftSearch(() => [], { forMs: Number(minutes) * 60_000 });
@@ -142,7 +142,7 @@ describe('the time of a search', () => {
   });
 });
 
-it('two sequences that crash members with different panics are two findings, and the same panic is one', async () => {
+it('two sequences that crash members with different panics are two findings, and the same panic is one finding', async () => {
   const search = async (secondPanic: string) => {
     const crash = (subject: string, panic: string): CheckReport => ({
       kind: 'process',

@@ -1,4 +1,4 @@
-/** What a search does between the first sighting of a failure and its end. */
+/** What a search does between the first sighting of a failure and the end of the search. */
 import { describe, expect, it } from 'vitest';
 import { type CheckReport, moment } from '../../../src/chaos/result/result.ts';
 import { closingLines } from '../../../src/chaos/search/report.ts';
@@ -72,7 +72,7 @@ describe('a sighting', () => {
 });
 
 describe('--max-findings 1', () => {
-  it.each([lostWrite, crash])('starts no trial after $code, and repeats it for at most 30 s', async (report) => {
+  it.each([lostWrite, crash])('after $code, starts only repetitions, for at most 30 s', async (report) => {
     const search = await simulateRaftSearch(failing(deposed, report), { findingsMax: 1, durationMsOf: () => 20_000 });
     const printedMs = search.prints[0]?.atMs ?? 0;
     expect(search.runs.filter(({ startMs }) => startMs > printedMs)).toMatchObject([{ purpose: 'repetition' }]);

@@ -18,7 +18,7 @@ beforeAll(() => {
 });
 afterAll(() => installation.remove());
 
-/** Starts `clusterctl chaos WORDS…`. What it leaves behind is in `temporary`. */
+/** Starts `clusterctl chaos WORDS…`. What the command leaves behind is in `temporary`. */
 function chaos(...args: readonly string[]): Run {
   return new Run(installation, { cwd: folder, args: ['chaos', ...args], env: { TMPDIR: temporary } });
 }
@@ -122,7 +122,7 @@ expect: { http: { http://localhost:$CLUSTERCTL_PORT_APP/: 200, http://localhost:
     expect(resultIn('plain').checks).toMatchObject([{ name: 'recovery', detail: 'all processes are ready' }]);
   });
 
-  it('fails an application that was down during a fault, although it answers before and after', async () => {
+  it('fails an application that was down during a fault, although the application answers before and after', async () => {
     write(
       'probed.mjs',
       `import { createServer } from 'node:http';
@@ -227,7 +227,7 @@ steps: [{ run: "true" }]`;
     rmSync(join(temporary, kept), { recursive: true });
   });
 
-  it('exits 1 if a process of the Procfile crashes, and counts those that come back', async () => {
+  it('exits 1 if a process of the Procfile crashes, and counts the processes that come back', async () => {
     mkdirSync(join(folder, 'crashing'));
     write(
       'crashing/Procfile',
@@ -248,7 +248,7 @@ worker: until test -e crashing/now; do sleep 0.1; done; echo no space; exit 1`,
   });
 
   it('exits 1 if the application ends after the last step', async () => {
-    // The load is told to end when the cluster has recovered. It then lets the application crash.
+    // The load is told to end when the cluster has recovered. The load then lets the application crash.
     write(
       'load.sh',
       `echo '{"version":1}' > "$CLUSTERCTL_HISTORY"
@@ -281,7 +281,7 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     expect(readFileSync(join(folder, 'unkept', 'data'), 'utf8')).toBe('mine\n');
   });
 
-  it('has the results of all scenarios, even if one cannot begin', async () => {
+  it('has the results of all scenarios, even if one scenario cannot begin', async () => {
     write('Gone', 'etcd: etcd');
     const files = [
       write('fails.yaml', 'cluster: { members: 1 }\nload: false\nsteps: [{ run: rm Gone; exit 5 }]'),
@@ -360,7 +360,7 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     expect(readdirSync(join(folder, 'project'), { recursive: true })).toEqual(['data', join('data', 'mine')]);
   });
 
-  it('expects what must hold during a fault only once there is one', async () => {
+  it('expects what must hold during a fault only once the fault is active', async () => {
     // The second fault has to wait for a leader, which takes longer than the fault lasts.
     const steps = `steps:
   - parallel: [{ fault: kill etcd1, for: 3s }, { fault: kill etcd2, for: 3s }]
@@ -370,7 +370,7 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     expect(resultIn('later').steps.at(-1)?.detail).toMatch(/etcd\d refuses writes$/);
   });
 
-  it('exits 2 before anything runs if a scenario names a process that it does not have', async () => {
+  it('exits 2 before anything runs if a scenario names a process that the run does not have', async () => {
     const run = chaos('run', write('typo.yaml', 'steps: [{ fault: kill leeder }]'));
     expect([(await run.ended).code, run.stdout.toString()]).toEqual([2, '']);
     expect(run.stderr).toMatch(/^clusterctl: typo\.yaml:1:18: there is no process leeder /);

@@ -2,7 +2,7 @@
 import { expect, it, type TestContext } from 'vitest';
 import { chaosProject } from './project.ts';
 
-/** Elections over HTTP, with the flaw or habit in `TRAIT`. It accepts no write. */
+/** Elections over HTTP, with the flaw or habit in `TRAIT`. The member accepts no write. */
 const member = `
 const http = require('node:http');
 const { TRAIT, PORT } = process.env;

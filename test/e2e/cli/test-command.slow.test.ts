@@ -1,4 +1,4 @@
-/** `clusterctl test`: it runs a command while everything is up, and leaves nothing behind. */
+/** `clusterctl test`: runs a command while everything is up, and leaves nothing behind. */
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
@@ -68,7 +68,7 @@ it('a failed command is followed by the faults, the exits and the last lines, bu
   expect(run.stderr + run.stdout).not.toContain('bye');
 });
 
-it('names the process that is not ready and its check while it waits, at an interrupt, and at the timeout', async () => {
+it('names the process that is not ready and its check while the test waits, at an interrupt, and at the timeout', async () => {
   writeFileSync(join(place.cwd, 'Procfile'), 'web: exec sleep 1000\ndb: echo wrong password; exec sleep 1000');
   writeFileSync(
     join(place.cwd, 'clusterctl.yaml'),
@@ -125,8 +125,8 @@ it('keeps data and logs if it is asked to', async () => {
   expect(shown.lines).toContain('web | up');
 });
 
-it('tells the command, and the processes beside them, where the etcds are', async () => {
-  // The installation of these tests has no etcd, so this uses the repository's own.
+it('tells the command, and the processes beside the etcds, where the etcds are', async () => {
+  // The installation of these tests has no etcd, so this test uses the repository's own etcd.
   const bin = resolve(import.meta.dirname ?? '.', '../../../bin/clusterctl');
   writeFileSync(join(place.cwd, 'Procfile'), 'etcd: etcd\nweb: echo at $CLUSTERCTL_ENDPOINTS; exec sleep 1000\n');
   const line = `echo at $CLUSTERCTL_ENDPOINTS; ${bin} logs web.1 -n 1; ${bin} endpoints; ${bin} endpoints --shell`;

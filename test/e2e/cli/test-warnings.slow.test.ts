@@ -1,4 +1,4 @@
-/** Which warnings `test` and `chaos` print, what they advise, and when they end at one. */
+/** Which warnings `test` and `chaos` print, what the warnings advise, and when the commands end at a warning. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -72,7 +72,7 @@ describe('a process that changes data outside the state folder', () => {
 });
 
 describe('a command within a test', () => {
-  it('adds the warnings about its fault to the list, and prints any other as a hint', async () => {
+  it('adds the warnings about its fault to the list, and prints any other warning as a hint', async () => {
     write({ Procfile: 'web: MODE=a exec sleep 1000' });
     const faults = ['throttle web 0.5 --for 100ms', 'restart web --env MODE=b'].map((words) => `${bin} fault ${words}`);
     const { stderr } = await clusterctl(3, `test ${strict}`, [...faults, `${bin} version --tls`].join(' && '));
@@ -143,7 +143,7 @@ explore: { only: [restart web] }
 steps: [{ run: "false" }]`,
   });
 
-  it('says in a hint, which failOnWarnings lets pass, that it ignores the steps', async () => {
+  it('says in a hint, which failOnWarnings lets pass, that the search ignores the steps', async () => {
     write(web(''));
     const run = await clusterctl(
       3,

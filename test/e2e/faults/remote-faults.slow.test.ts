@@ -1,4 +1,7 @@
-/** Faults on a cluster that runs elsewhere are the user's commands. They count only by their effect, and are always healed. */
+/**
+ * Faults on a cluster that runs elsewhere are the user's commands. The faults count only by their effect, and are
+ * always healed.
+ */
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -44,7 +47,7 @@ it('warns of a member that comes back by itself during its kill', async () => {
   expect(all).toContain('"code":"member-returned"');
 });
 
-it('names `for` if a command outlasts it', async () => {
+it('names `for` if a command outlasts that duration', async () => {
   const { endpoints, run, write } = await elsewhere({ members: 1 });
   const cluster = { endpoints, faults: { stop: { run: 'sleep 2', heal: 'true' } } };
   const steps = [{ fault: 'stop leader', for: '500ms' }];
@@ -87,7 +90,7 @@ it('commands that do nothing, fail or hang give no green verdict, and are healed
   expect(await run(['stop'])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('is not healed') });
 });
 
-it('a fault is healed after Ctrl-C and SIGKILL, and one that cannot be is named with its command', async () => {
+it('a fault is healed after Ctrl-C and SIGKILL, and a fault that cannot be healed is named with its command', async () => {
   const { outside, endpoints, faults, run, write } = await elsewhere(members);
   const active = async () => (await outside.status()).faults.length;
   const interrupt = async (signal: NodeJS.Signals, kill: object) => {
@@ -133,7 +136,7 @@ describe('an entry that only points to an etcd', () => {
     expect(JSON.parse(stdout).processes).toMatchObject([{ state: 'running', restarts: 0 }]);
   });
 
-  it('keeps the library and scenarios from starting, because its etcd is not theirs', async () => {
+  it('keeps the library and scenarios from starting, because its etcd is not part of their run', async () => {
     const { endpoints, run, write, cwd } = await elsewhere({ members: 1 });
     write('Procfile', 'db: exec sleep 600\n');
     write('clusterctl.yaml', { processes: { db: { etcd: { endpoint: endpoints[0] } } } });
@@ -145,7 +148,7 @@ describe('an entry that only points to an etcd', () => {
     await expect(startCluster({ procfile: join(cwd, 'Procfile') })).rejects.toThrow('is already in use');
   });
 
-  it('is told apart from a script that runs one, which takes all faults', async () => {
+  it('is told apart from a script that runs an etcd, which takes all faults', async () => {
     const { run, write } = await elsewhere({ members: 1 });
     const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
     write('db.sh', `etcd --listen-client-urls ${client} --advertise-client-urls ${client} --listen-peer-urls ${peer}`);
@@ -164,7 +167,7 @@ describe('an entry that only points to an etcd', () => {
     expect(exitCode, all).toBe(0);
   });
 
-  it('is found out by its peers if it is a tunnel, and is started again', async () => {
+  it('is found out by its peers if the entry is a tunnel, and is started again', async () => {
     const { endpoints, run, write } = await elsewhere(members);
     const [port] = await freePorts(1);
     const [first, second] = endpoints;

@@ -39,7 +39,7 @@ it('each test of a shared cluster is judged by itself', { timeout: 120_000 }, as
   await cluster.partition({ isolate: 'app' });
   expect(await codesOf(cluster.reset())).toEqual(['no-effect']);
 
-  // The client has left the relay, as one does that syncs its endpoints.
+  // The client has left the relay, as a client does that syncs its endpoints.
   await put(relayed);
   await put(cluster.endpoints[0]);
   await cluster.reset();

@@ -239,7 +239,7 @@ describe('beside the development copies of its entries', () => {
   const processes = async (): Promise<RunStatus['processes']> =>
     JSON.parse(await succeed('clusterctl status --json')).processes;
 
-  /** Resolves to the ports of development. `check` fails unless it still has the same processes. */
+  /** Resolves to the ports of development. `check` fails unless the development run still has the same processes. */
   async function develop(
     db?: string,
   ): Promise<{ db: number | null | undefined; web: number | null | undefined; check(): Promise<void> }> {
@@ -293,7 +293,7 @@ describe('beside the development copies of its entries', () => {
     });
   });
 
-  it('a process that calls development makes a scenario inconclusive and a test warn, unless it is a service', async () => {
+  it('a process that calls development makes a scenario inconclusive and a test warn, unless the called server is a service', async () => {
     const { db } = await develop();
     const reason = `web reaches localhost:${db} (DB_URL), which is db of clusterctl start`;
     write('.env', `DB_URL=tcp://localhost:${db}`);

@@ -72,7 +72,7 @@ describe('a generated cluster', () => {
     expect(readFileSync(join(place.cwd, '.clusterctl/clusters.json'), 'utf8')).toBe('{"etcd": {}}');
   });
 
-  it('uses the bundled etcd by default and says which it uses', async () => {
+  it('uses the bundled etcd by default and says which etcd it uses', async () => {
     const urls = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
     const listen = `--listen-client-urls ${urls[0]} --listen-peer-urls ${urls[1]}`;
     procfile(`e: etcd ${listen}\nother: true\n`);
@@ -83,7 +83,7 @@ describe('a generated cluster', () => {
     expect(run.lines.some((line) => line.startsWith('other | etcd is'))).toBe(false);
   });
 
-  it('leaves PATH alone for a system etcd, and refuses one that is not there', async () => {
+  it('leaves PATH alone for a system etcd, and refuses a system etcd that is not there', async () => {
     procfile('e: echo $PATH; true etcd\n');
     const system = runIn({}, 'start', '--etcd', 'system');
     await system.ended;

@@ -47,7 +47,7 @@ it('is refused beside another stale primary on its link, and while a connection 
   expect(admitted([], [], 'web bypasses the relay')).toEqual({ ok: false, error: 'web bypasses the relay' });
 });
 
-it('sums up its links, and names those that it has missed', () => {
+it('sums up its links, and names the links that it has missed', () => {
   const calls = [
     call({ readOnly: { connections: 3, open: 1, error: null } }),
     call({ caller: 'jobs', readOnly: { connections: 1, open: 1, error: 'READONLY \x1b[2J' } }),

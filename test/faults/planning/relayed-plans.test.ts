@@ -102,6 +102,6 @@ it.each([
   ['partition --halves web,etcd1', [...bundledMembers, tapped('web')], 'etcd1>etcd2 etcd2>etcd1 web~etcd2 etcd2~web'],
   ['delay 1s', [tapped('web'), tapped('db')], 'web~db db~web'],
   ['delay 1s', [view('web', []), view('db', [])], expect.stringContaining('no link through the relay')],
-])('assigns %s to the relay if no other backend supports it (%#)', (words, among, expected) => {
+])('assigns %s to the relay if no other backend supports the link (%#)', (words, among, expected) => {
   expect(routes(words, among)).toEqual(expected);
 });

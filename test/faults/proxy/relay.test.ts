@@ -166,7 +166,7 @@ it('resets open connections and new ones', async () => {
   expect(await Promise.all([web, db, dial()].map(fateOf))).toEqual(['ECONNRESET', 'ECONNRESET', 'ECONNRESET']);
 });
 
-it('refuses connections until the heal, and then accepts them at the same port', async () => {
+it('refuses connections until the heal, and then accepts connections at the same port', async () => {
   await setRules([up({ cut: true, mode: 'reset', refuses: true })]);
   expect(await fateOf(dial())).toBe('ECONNREFUSED');
   await setRules([]);
@@ -176,7 +176,7 @@ it('refuses connections until the heal, and then accepts them at the same port',
 it.each([
   ['both directions', [up({ cut: true }), down({ cut: true })]],
   ['only the way there', [up({ cut: true })]],
-])('refuses connections to a dead server, but tells nothing of it across a cut of %s', async (_, rules) => {
+])('refuses connections to a dead server, but tells nothing of its death across a cut of %s', async (_, rules) => {
   server.close();
   await ports.setRunning('db', false);
   expect(await fateOf(dial())).toBe('ECONNREFUSED');
@@ -223,7 +223,7 @@ it('listens only on loopback', async () => {
   expect(listeningAt()).toEqual([host]);
 });
 
-it('resets a connection beyond the limit, unless an abandoned one can make room', async () => {
+it('resets a connection beyond the limit, unless an abandoned connection can make room', async () => {
   const relay = new LinkProxy({ below: () => 0 }, () => {}, 1);
   const front = createServer({ allowHalfOpen: true }, (socket) =>
     relay.carry(call, socket, connect({ ...addressOf(server), allowHalfOpen: true })),
@@ -241,7 +241,7 @@ it('resets a connection beyond the limit, unless an abandoned one can make room'
   front.close();
 });
 
-it('closes the port of a dead server before a heal lets a waiting handshake reach it', async () => {
+it('closes the port of a dead server before a heal lets a waiting handshake reach the port', async () => {
   const firewall = new Firewall('unused');
   const set = vi.spyOn(firewall, 'set').mockReturnValue(ok(undefined));
   proxy.dropping = { firewall, ignoresMute: () => true, onFailed: (message) => expect.fail(message) };

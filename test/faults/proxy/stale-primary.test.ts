@@ -38,7 +38,7 @@ async function echoRelay(tlsCallers: readonly string[] = []) {
   return { ...relay, dial, received };
 }
 
-it('resets open connections, and keeps those of the fault read-only after the heal', async () => {
+it('resets open connections, and keeps the connections opened during the fault read-only after the heal', async () => {
   const { dial, failOver, heal, facts } = await echoRelay();
   const before = dial();
   expect(await before.ask(write)).toBe(write);

@@ -1,6 +1,6 @@
 """writer.py postgres|redis stuck|mended: writes over one connection, and prints the time and the outcome of each write.
 
-Both variants connect again when the connection breaks. Only the mended one also does so after a read-only error.
+Both variants connect again when the connection breaks. Only the mended variant also does so after a read-only error.
 """
 import os
 import sys

@@ -1,4 +1,6 @@
-/** Real stores, run by an ordinary user, survive 20 power failures with safe settings, and fail with unsafe ones. */
+/**
+ * Real stores, run by an ordinary user, survive 20 power failures with safe settings, and fail with unsafe settings.
+ */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -49,7 +51,7 @@ async function runScenario(scenario: object, files: Files = {}) {
   return { outcome: result.outcome, causes, losses };
 }
 
-/** `args` are those of store.sh. */
+/** `args` are the arguments of store.sh. */
 function storeOf(args: string, keys: object, clients = 4): readonly [object, Files] {
   const [store = ''] = args.split(' ');
   const ready = store in readyLines ? { log: readyLines[store] } : 'port';

@@ -72,7 +72,7 @@ describe('a role request', () => {
     expect(await ask('http', `${url}/other`)).toBe(`failed: ${url}/other answers 307`);
   });
 
-  it('over HTTP accepts a 503 only if it is JSON and a path is configured', async () => {
+  it('over HTTP accepts a 503 only if the response is JSON and a path is configured', async () => {
     const server = createServer(({ url = '' }, response) => response.writeHead(Number(url.slice(1))).end('{}'));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     onTestFinished(() => void server.close());

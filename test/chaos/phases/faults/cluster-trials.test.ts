@@ -71,7 +71,7 @@ function ranWith(...times: (number | null)[]): Ran {
 }
 
 describe('the essential trials of a cluster', () => {
-  it.each([raft, etcd, notRaft])('take away its leader and then all members, on one stack', async (topology) => {
+  it.each([raft, etcd, notRaft])('take away the leader and then all members, on one stack', async (topology) => {
     const { words, urgent, next } = await planned(topology);
     expect(words).toEqual([kill, pause, isolate, killAll]);
     expect(next(urgent)).toEqual(urgent);
@@ -99,7 +99,7 @@ describe('the essential trials of a cluster', () => {
     );
   });
 
-  it('follow those of an application that calls it', async () => {
+  it('follow the trials of an application that calls the cluster', async () => {
     const participants = [...raft.participants, liveProcess('web')];
     const { urgent } = await planned({ ...raft, participants, calls: [...raft.calls, call('web', 'a')] });
     expect(urgent.map(({ essential }) => essential?.split(' ')[0])).toEqual([

@@ -140,7 +140,7 @@ describe('a search', () => {
     expect(failed).toEqual(expect.arrayContaining(['kill redis --for 1s', 'stop redis --for 6s', 'restart redis']));
   });
 
-  it('reports a failure at first sight, and repeats it twice at once', async () => {
+  it('reports a failure at first sight, and repeats the failure twice at once', async () => {
     const { lines, events } = await searched((steps) => /kill redis/.test(steps) && down);
     expect(lines).toEqual(['kill redis --for 1s: 3 of 3']);
     expect(events.filter((event) => !event.endsWith('trial')).join()).toBe(
@@ -173,12 +173,12 @@ describe('a search', () => {
     ]);
   });
 
-  it('does not claim that a probe stays down if it was watched only up to its limit', async () => {
+  it('does not claim that a probe stays down if the probe was watched only up to its limit', async () => {
     const { findings } = await searched((steps) => /restart redis/.test(steps) && { ...down, code: 'not-recovered' });
     expect(findings.map(({ title }) => title)).toEqual(['page is not back in time after redis is restarted']);
   });
 
-  it('keeps both faults of a pair that needs them', async () => {
+  it('keeps both faults of a pair that needs both', async () => {
     const { lines } = await searched((steps) => /web=etcd for 6s; wait 3s; fault compact/.test(steps) && down);
     expect(lines).toEqual(['partition --link web=etcd --for 6s, meanwhile compact: 3 of 3']);
   });

@@ -160,17 +160,17 @@ describe('a search at file calls', () => {
     expect(await searched(/--during start|--keep later .*--nth 3/)).toMatchObject({ outcome: 'failed' });
   });
 
-  it('fails if a failure with --strict also occurs without it', async () => {
+  it('fails if a failure with --strict also occurs without --strict', async () => {
     expect(await searched(/--lose-unsynced/, { explore: '{ only: [--strict] }' })).toMatchObject({ outcome: 'failed' });
   });
 
-  it('names each file once that its power failures could not test', () => {
+  it('names each file once that the power failures could not test', () => {
     const mapped = { ...disk, untested: ['data.mdb'] };
     expect(untestedGaps([disk])).toEqual([]);
     expect(untestedGaps([mapped, mapped])).toEqual([expect.stringContaining('of db to data.mdb, so')]);
   });
 
-  it('blames a plain kill if that fails in the same way', async () => {
+  it('blames a plain kill if the plain kill fails in the same way', async () => {
     expect((await searched(/snapshot/)).findings).toMatchObject([
       { faults: 'kill db --before sync --file snapshot --during stop' },
     ]);
@@ -181,7 +181,7 @@ describe('a search at file calls', () => {
   });
 });
 
-it('cuts the power at each call of a compaction and of an install, but not at those of every write', () => {
+it('cuts the power at each call of a compaction and of an install, but not at the calls of every write', () => {
   const appends = Array.from({ length: 50 }, () => sync('1.log'));
   const rename: FileCall = { type: 'rename', file: 'snapshot', bytes: 0, risks: [] };
   const periods = [

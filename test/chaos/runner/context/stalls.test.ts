@@ -37,7 +37,7 @@ function pass(runningMs: number, stalledMs: number): void {
 
 const faults = { timeline: new FaultTimeline() };
 
-it('excuses a wait only by long stalls within it', () => {
+it('excuses a wait only by long stalls within the wait', () => {
   pass(1_000, 2_000);
   pass(9_000, 0);
   const waited = (fromMs: number, toMs: number) =>
@@ -59,7 +59,10 @@ it('excuses a write gap only if the remainder is within the limit', () => {
   expect([outcomeOf('write-gap', 900), outcomeOf('write-lost', 1_100)]).toEqual(['failed', 'failed']);
 });
 
-/** An attempt takes a time with timers and one without. Its exit code is null if it runs out of time. */
+/**
+ * An attempt takes a time with timers and a time without. The attempt's exit code is null if the attempt runs out of
+ * time.
+ */
 type Scripted = readonly [runningMs: number, stalledMs: number, code: number | null];
 const latency = { ms: 500, percentile: 100 };
 

@@ -49,7 +49,7 @@ describe('a process that exits unexpectedly', () => {
     ]);
   });
 
-  it('is excused only by an active fault that can make it exit', () => {
+  it('is excused only by an active fault that can make the process exit', () => {
     expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 10, 90))).toBe(true);
     expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 10, 20))).toBe(false);
     expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 60, 90))).toBe(false);
@@ -57,7 +57,7 @@ describe('a process that exits unexpectedly', () => {
     expect(isCausedByFault(crash, fault('pause', 'worker', 10, 90))).toBe(false);
   });
 
-  it('is not excused by a fault that only hinders it', () => {
+  it('is not excused by a fault that only hinders the process', () => {
     const member = { ...crash, name: 'etcd1', isMember: true };
     expect(isCausedByFault(crash, fault('limit --files', 'worker', 10, 90))).toBe(false);
     expect(isCausedByFault(member, fault('disk --slow 1s', 'etcd1', 10, 90))).toBe(false);
@@ -69,7 +69,7 @@ describe('a process that exits unexpectedly', () => {
     expect(isCausedByFault(crash, fault('kill', 'worker', 10, 90))).toBe(false);
   });
 
-  it('is excused by an earlier fault too if it is a member, which may need several starts to rejoin', () => {
+  it('is excused by an earlier fault too if the process is a member, which may need several starts to rejoin', () => {
     const member = { ...crash, name: 'etcd1', isMember: true };
     expect(isCausedByFault(member, fault('replace', 'etcd1', 10, 20))).toBe(true);
     expect(isCausedByFault(member, fault('kill', 'etcd1', 10, 90))).toBe(true);
@@ -206,7 +206,7 @@ describe('the exit of a member', () => {
     expect(crashes.lost).toEqual([]);
   });
 
-  it('is not reported if its fault is announced only after it', async () => {
+  it('is not reported if its fault is announced only after the exit', async () => {
     const kills = fault('kill', 'etcd3', 0, 1_000);
     const { clock, timeline, crashes, shown, exitWith } = watched(kills);
     await exitWith({ code: null, signal: 'SIGKILL' });

@@ -14,7 +14,7 @@ interface Test {
   readonly awaitsRestarts: boolean;
 }
 
-/** Resolves to the warnings of a test that ends after 5 s, and to how many seconds its judge has waited. */
+/** Resolves to the warnings of a test that ends after 5 s, and to how many seconds the test's judge has waited. */
 async function judged({ exits, hasFault, restarts = true, awaitsRestarts }: Test) {
   const cluster = new FakeCluster();
   const { clock } = cluster;

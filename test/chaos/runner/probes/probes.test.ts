@@ -1,4 +1,4 @@
-/** Probes: how their responses are judged, when they end, and what they leave behind. */
+/** Probes: how the responses are judged, when probes end, and what probes leave behind. */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -114,7 +114,7 @@ it.each([
 it.each([
   [6_000, 0],
   [100, 1],
-])('a command that spans a fault, and otherwise takes %i ms, counts %i times during it', (usualMs, seen) => {
+])('a command that spans a fault, and otherwise takes %i ms, counts %i times during the fault', (usualMs, seen) => {
   const observed = new ProbeCoverage({ check: { type: 'exec', command: '' }, everyMs: 500, limits: none });
   observed.add({ askedMs: 0, answeredMs: 6_000, result: good });
   observed.add({ askedMs: 6_000, answeredMs: 6_000 + usualMs, result: good });
@@ -191,7 +191,7 @@ describe('a probe that runs a command', () => {
     expect(detail).toMatch(/^still down in the end.*exited with code 1: two leaders;/);
   });
 
-  it('fails if it hangs, and leaves no process', async () => {
+  it('fails if the command hangs, and leaves no process', async () => {
     const { detail } = await verdictOf('sleep 60 & echo $! > pid; wait', none, 2_000);
     expect(detail).toContain('not done within 2 s');
     const pid = Number(readFileSync(join(folder, 'pid'), 'utf8'));

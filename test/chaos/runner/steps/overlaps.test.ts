@@ -9,7 +9,7 @@ function warning(startMs: number, injectedMs: number, endMs = 1_010): Qualifier 
   return overlaps.warningFor({ text: 'fault kill b', startMs, injectedMs, forMs: undefined });
 }
 
-it('says that a late fault has missed the one during which its step began', () => {
+it('says that a late fault has missed the fault during which its step began', () => {
   expect(warning(20, 1_520)).toMatchObject({
     code: 'missed-overlap',
     text:

@@ -24,7 +24,7 @@ interface Behaviour {
   readonly failsOver?: boolean;
   /** How long each failover in turn takes. */
   readonly failoversMs?: readonly number[];
-  /** Each `elect` finds that the leader has not stepped down. It does so this much later. */
+  /** Each `elect` finds that the leader has not stepped down. The leader steps down this much later. */
   readonly stepDownMs?: number;
   /** Further keys of the sequence, each with a comma. */
   readonly keys?: string;
@@ -51,7 +51,7 @@ interface Behaviour {
 
 const isElect = (words: string): boolean => words.startsWith('elect');
 
-/** `a` leads, and `b` replaces it after the first cut, by default in 400 ms. They swap at each further failover. */
+/** `a` leads, and `b` replaces `a` after the first cut, by default in 400 ms. The two swap at each further failover. */
 async function play(sequence: string, behaviour: Behaviour = {}) {
   const { victories = [], failsOver = true, acknowledges = true, recoveries = Infinity } = behaviour;
   const { busy, sentBefore = {}, examined = [], failoversMs = [400], stepDownMs, keys = '' } = behaviour;
@@ -344,7 +344,7 @@ describe('the two elections of laggard.yaml', () => {
   const steps = `{ names: { b: follower, c: voters } }, ${JSON.stringify(parse(lines)).slice(1, -1)}`;
   const faultsAfterElect = (log: readonly string[]) => log.slice(log.findIndex(isElect) + 1);
 
-  it('heal all links at once if the laggard has won, so that it can write, and the try does not pass', async () => {
+  it('heal all links at once if the laggard has won, so that the laggard can write, and the try does not pass', async () => {
     const { log, unpassed } = await play(steps, { keys: 'tries: 1,', victories: [true, true], winner: 'a' });
     expect(faultsAfterElect(log)).toEqual(['heal --all']);
     expect(unpassed).toMatchObject([{ outcome: 'inconclusive', detail: expect.stringContaining('a is leader') }]);

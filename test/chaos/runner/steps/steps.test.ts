@@ -1,4 +1,4 @@
-/** How the steps of a scenario are carried out, and how its faults end when they are done. */
+/** How the steps of a scenario are carried out, and how the scenario's faults end when the steps are done. */
 
 import { describe, expect, it } from 'vitest';
 import { deferred } from '../../../../src/base/deferred.ts';
@@ -41,7 +41,7 @@ const fault: FaultFacts = {
   healsMs: 1,
 };
 
-/** Injects the alarm into a cluster that lacks the quorum to disarm it until `healAll` is called. */
+/** Injects the alarm into a cluster that lacks the quorum to disarm the alarm until `healAll` is called. */
 async function afterAlarm(healAll: () => Promise<Result<FaultReply, string>>): Promise<StepRunner> {
   const active = new Set<FaultFacts>();
   let healed = () => {};
@@ -102,7 +102,7 @@ describe('a fault that cannot be undone when it expires', () => {
 });
 
 it.each(['kill', 'restart'])(
-  'warns of a fault that misses one that it was written to overlap, if %s is slow',
+  'warns of a fault that misses another fault that it was written to overlap, if %s is slow',
   async (slow) => {
     const clock = new ManualClock();
     const first = deferred();
@@ -182,7 +182,7 @@ describe('a fault whose target is chosen at run time', () => {
   });
 
   it.each([['--majority'], ['--minority'], ['--isolate', 'leader']])(
-    'waits for a leader if it needs one: partition %s',
+    'waits for a leader if the fault needs a leader: partition %s',
     async (...words) => {
       expect(await carriedOut(task(['partition', ...words]))).toEqual(['leader', `partition ${words.join(' ')}`]);
     },
@@ -194,7 +194,7 @@ describe('a fault whose target is chosen at run time', () => {
 });
 
 describe('an etcdctl step', () => {
-  /** Carries out the step on two members. Returns what its process gets as ETCDCTL_ENDPOINTS. */
+  /** Carries out the step on two members. Returns what the step's process gets as ETCDCTL_ENDPOINTS. */
   async function endpointsOf(line: string): Promise<string | undefined> {
     const started: EnvironmentVariables[] = [];
     const log = '/dev/null';

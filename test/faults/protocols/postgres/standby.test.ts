@@ -1,4 +1,7 @@
-/** The filter that makes a PostgreSQL connection read-only. test/interop/stale-primary compares it with a real standby. */
+/**
+ * The filter that makes a PostgreSQL connection read-only. test/interop/stale-primary compares the filter with a real
+ * standby.
+ */
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { StandbyFilter } from '../../../../src/faults/protocols/postgres/standby.ts';

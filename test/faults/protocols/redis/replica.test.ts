@@ -1,4 +1,7 @@
-/** The filter that makes a Redis connection read-only. test/interop/stale-primary compares it with a real replica. */
+/**
+ * The filter that makes a Redis connection read-only. test/interop/stale-primary compares the filter with a real
+ * replica.
+ */
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { replicaFilter } from '../../../../src/faults/protocols/redis/replica.ts';
@@ -185,7 +188,7 @@ it('takes no later array for the result of a transaction that has failed', () =>
   expect(down(unknown('1') + responses)).toBe(responses);
 });
 
-it('refuses scripts on a server before version 7, which cannot run them read-only', () => {
+it('refuses scripts on a server before version 7, which cannot run scripts read-only', () => {
   expect(newFilter().down('-ERR unknown command `eval_ro`, with args beginning with: `a`, \r\n')).toBe(
     `${readOnly}\r\n`,
   );
