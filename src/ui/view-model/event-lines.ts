@@ -1,4 +1,4 @@
-/** The events of the timeline in words, and which of them a short screen shows. Pure. */
+/** The events of the timeline in words, and which of the events a short screen shows. Pure. */
 
 import { displayWidth } from '../../base/display-width.ts';
 import {
@@ -19,10 +19,10 @@ import { type Line, lineWidth, printable, span } from './line.ts';
 /** The rows that explain an election: the new leader, its votes, its campaign, and the cause. */
 export const electionRows = 4;
 
-/** A fault that was healed longer than this before the loss of a leader has not caused it. */
+/** A fault that was healed longer than this before the loss of a leader has not caused the loss. */
 const aftermathMs = 500;
 
-/** The signs for events. If several fall on the same column, the first one in this list is shown. */
+/** The signs for events. If several fall on the same column, the first sign in this list is shown. */
 export const marks: readonly { readonly type: RunEvent['type']; readonly sign: string; readonly style: StyleName }[] = [
   { type: 'two-leaders', sign: '‼', style: 'bad' },
   { type: 'fault-injected', sign: '!', style: 'fault' },
@@ -71,7 +71,7 @@ export function eventLines(
 
 /**
  * Omits the events that are about the injector and not about the cluster: that a fault became effective, and the heal
- * of a `partition --only` that the next one has replaced.
+ * of a `partition --only` that the next such partition has replaced.
  */
 export function lessonEvents(events: readonly RunEvent[]): readonly RunEvent[] {
   const setsOpenLinks = (command: string) => command.startsWith('partition --only ');
@@ -121,8 +121,9 @@ function lastElection(events: readonly RunEvent[], nameOf: NameOf): readonly Run
 const explanationIndent = 15;
 
 /**
- * Says how a leader was elected, or why a campaign failed. Null if there is nothing to say, or nobody has reported the votes. The tally comes
- * first, because it decides. A narrow line names only those who have not voted for the member.
+ * Says how a leader was elected, or why a campaign failed. Null if there is nothing to say, or nobody has reported the
+ * votes. The tally comes first, because the tally decides. A narrow line names only the voters that have not voted for
+ * the member.
  */
 function explanationOf(event: RunEvent, observation: Observation, width: number): string | null {
   const campaign = campaignBehind(event, observation);
@@ -138,7 +139,9 @@ function explanationOf(event: RunEvent, observation: Observation, width: number)
   return forms.find((form) => displayWidth(form) <= width) ?? missing ?? null;
 }
 
-/** Whether an event only explains another. `led` are the clusters that are known to have had a leader afterwards. */
+/**
+ * Whether an event only explains another event. `led` are the clusters that are known to have had a leader afterwards.
+ */
 function isDetail(event: RunEvent, led: ReadonlySet<string>): boolean {
   switch (event.type) {
     case 'election':

@@ -72,7 +72,7 @@ function matrixLines(members: Observation['processes'], observation: Observation
     const cells = members.map((to): Line => {
       if (from === to) return [span(padTo('·', cellWidth), 'dim')];
       const link = observation.links.find((link) => link.from === from.name && link.to === to.name);
-      // The last reports of a paused member stay, and its peers take long to miss it.
+      // The last reports of a paused member stay, and its peers take long to miss the member.
       if (from.state === 'paused' || to.state === 'paused') return fitCell([span('paused', 'fault')], cellWidth);
       if (link === undefined) return fitCell(unknown, cellWidth);
       const late = delayOf(link, observation);
@@ -115,7 +115,7 @@ function cell(link: LinkFacts, faults: readonly FaultFacts[], isWide: boolean): 
   const signs = faults
     .filter((fault) => link.faults.includes(fault.id))
     .map((fault) => `${faultSign(fault)}${fault.id}`);
-  // Where there is no room for both, the faults of a link say more than whether it is up.
+  // Where there is no room for both, the faults of a link say more than whether the link is up.
   if (!isWide && signs.length > 0) return [span(signs.join(''), 'fault')];
   // A round trip needs both directions.
   const lasting = faults.filter(({ isFlapping }) => isFlapping !== true);
@@ -155,7 +155,9 @@ function fitCell(line: Line, width: number): Line {
   return [...clipped, span(' '.repeat(width - used))];
 }
 
-/** Describes each fault and whether its effect was observed, in two lines if one is too short and there is room. */
+/**
+ * Describes each fault and whether its effect was observed, in two lines if one line is too short and there is room.
+ */
 function faultLines({ faults, atMs }: Observation, width: number, room: number): Line[] {
   if (faults.length === 0) return [[span('No faults.', 'dim')]];
   const shown = faults.slice(-room);

@@ -20,7 +20,7 @@ const menus: Readonly<Record<(typeof linkBindings)[number], Menu>> = {
   loss: { title: 'Lose traffic of', choices: losses },
 };
 
-/** Returns what a key means while `target` is selected, or null if `intentOf` decides that. */
+/** Returns what a key means while `target` is selected, or null if `intentOf` decides the meaning. */
 export function relayIntent(binding: ActionBinding, target: string, observation: Observation): Intent | null {
   if (isRunBinding(binding) || !relayTargets(observation).includes(target)) return null;
   const linkBinding = linkBindings.find((candidate) => candidate === binding);
