@@ -1,4 +1,4 @@
-/** The clusters that `clusterctl.yaml` declares, and what that means for a single process. Pure. */
+/** The clusters that `clusterctl.yaml` declares, and what a declaration means for a single process. Pure. */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { expand } from '../../base/expand.ts';
@@ -29,25 +29,25 @@ interface RolePaths {
 
 /** What the settings of a cluster say about its guarantees. */
 export interface ClusterTraits {
-  /** Its members report terms, and no setting denies that it is a Raft. */
+  /** The cluster's members report terms, and no setting denies that the cluster is a Raft. */
   readonly mayBeRaft: boolean;
-  /** Its members report their commit index. */
+  /** The cluster's members report their commit index. */
   readonly hasCommit: boolean;
-  /** A leader's log line has no term, so it gets the unconfirmed one of its candidacy. */
+  /** A leader's log line has no term, so the leader gets the unconfirmed term of its candidacy. */
   readonly infersTerms?: true;
-  /** No log line says that a member steps down, so a later leader ends its claim. */
+  /** No log line says that a member steps down, so a later leader ends the earlier leader's claim. */
   readonly infersStepDowns?: true;
-  /** Its members keep their data across restarts. */
+  /** The cluster's members keep their data across restarts. */
   readonly isPersistent: boolean;
-  /** It cannot serve without a majority of its members, even if it has a leader. */
+  /** The cluster cannot serve without a majority of its members, even if it has a leader. */
   readonly needsMajority?: true;
-  /** After how many entries its members take a snapshot. */
+  /** After how many entries the cluster's members take a snapshot. */
   readonly snapshotEvery?: number;
   /** A regular expression for the log line of a member that has installed a snapshot. */
   readonly installedPattern?: string;
-  /** It has the commands `remove` and `add`. */
+  /** The cluster has the commands `remove` and `add`. */
   readonly changesMembers?: true;
-  /** It has the command `moveLeader`. */
+  /** The cluster has the command `moveLeader`. */
   readonly movesLeader?: true;
 }
 
@@ -66,7 +66,7 @@ export interface DeclaredCluster {
   readonly question: RoleQuery | null;
   readonly patterns: RolePatterns;
   readonly traits: ClusterTraits;
-  /** Absent if it has none. */
+  /** Absent if the cluster has no commands. */
   readonly commands?: ClusterCommands;
 }
 
@@ -82,7 +82,7 @@ export interface Membership extends Pick<DeclaredCluster, 'question' | 'patterns
 /** Holds the name of the queried process. */
 export const processVariable = 'CLUSTERCTL_PROCESS';
 
-/** The name by which targets and scenarios mean the etcds. No declared cluster can have it. */
+/** The name by which targets and scenarios mean the etcds. No declared cluster can have this name. */
 export const etcdCluster = 'etcd';
 
 interface Named {
@@ -111,7 +111,9 @@ export function isListed({ name, entry }: Named, names: readonly string[]): bool
   return names.includes(name) || names.includes(entry);
 }
 
-/** Returns the declared cluster of a process, or null. Fails if its role check is invalid in this environment. */
+/**
+ * Returns the declared cluster of a process, or null. Fails if the cluster's role check is invalid in this environment.
+ */
 export function membershipOf(
   clusters: readonly DeclaredCluster[],
   process: Named & { readonly env: EnvironmentVariables; readonly isEtcd: boolean; readonly host?: string | null },

@@ -26,16 +26,16 @@ import {
 export type ClusterMilestone = 'leader' | 'new-leader' | 'caught-up';
 
 /**
- * A restarted leader knows less than its followers until it commits an entry of its term. Most Rafts append one at once, but
- * some wait for the next write.
+ * A restarted leader knows less than its followers until it commits an entry of its term. Most Rafts append such an
+ * entry at once, but some wait for the next write.
  */
 const leaderSettlesMs = 3_000;
 
 /**
- * Returns a function that says why the clusters have not reached the milestone, or null once they have. Use each function for one wait:
- * `caught-up` means what was committed when it first saw a leader, because under load there is always more. That leader's
- * index must have been requested at `beganMs` or later, in the Unix time of the observations. Only the members for which
- * `mustCatchUp` is true have to reach that index.
+ * Returns a function that says why the clusters have not reached the milestone, or null once the clusters have. Use
+ * each function for one wait: `caught-up` means what was committed when the function first saw a leader, because under
+ * load there is always more. That leader's index must have been requested at `beganMs` or later, in the Unix time of
+ * the observations. Only the members for which `mustCatchUp` is true have to reach that index.
  */
 export function milestoneCheck(
   milestone: ClusterMilestone,
@@ -44,7 +44,7 @@ export function milestoneCheck(
 ): (now: Observation) => string | null {
   let committed: Map<string, number> | null = null;
   const steady = new Map<string, { readonly position: string; readonly sinceMs: number }>();
-  /** Returns the commit index of a declared cluster's leader, once that has stopped growing. */
+  /** Returns the commit index of a declared cluster's leader, once the index has stopped growing. */
   const settledIndex = (members: readonly Member[], now: Observation) => {
     const leader = followedLeaderOf(members, now);
     if (leader === undefined || isEtcd(leader)) return null;
@@ -62,7 +62,7 @@ export function milestoneCheck(
     if (committed === null && outdated !== undefined)
       return `${outdated.name} has not reported its commit index since the wait began`;
     committed ??= new Map(committedIndexes(now));
-    // A restore begins a new log, and a member's index is that of the old one until it reports again.
+    // A restore begins a new log, and a member's index is from the old log until the member reports again.
     if (now.events.some(isRestore))
       for (const [name, index] of committedIndexes(now)) committed.set(name, Math.min(index, committed.get(name) ?? 0));
     for (const members of clustersOf(now.processes)) {
@@ -133,8 +133,8 @@ function hasHadFault({ events }: Observation): boolean {
 }
 
 /**
- * Returns the observation with only these clusters. `etcd` stands for all etcds. Without names, they are those that the word `leader` is
- * about: the declared clusters, or the etcds if there are none.
+ * Returns the observation with only these clusters. `etcd` stands for all etcds. Without names, the clusters are those
+ * that the word `leader` is about: the declared clusters, or the etcds if there are none.
  */
 export function withClusters(observation: Observation, names?: readonly string[]): Observation {
   const { processes, clusters = [] } = observation;
@@ -157,7 +157,10 @@ export function withMembers(observation: Observation, members: readonly Member[]
   return { ...observation, processes: members, clusters, events };
 }
 
-/** Returns an observation of each cluster that the last fault has hit, or of all if it was not aimed at any. */
+/**
+ * Returns an observation of each cluster that the last fault has hit, or of all clusters if the fault was not aimed at
+ * any.
+ */
 function hitClusters(observation: Observation): readonly Observation[] {
   const { processes, events } = observation;
   const clusters = clustersOf(processes);
@@ -168,12 +171,15 @@ function hitClusters(observation: Observation): readonly Observation[] {
   return (hit.length === 0 ? clusters : hit).map((members) => withMembers(observation, members));
 }
 
-/** Returns the names of the leaders, at most one for each cluster, even if they have lost their quorum. The target `leader` means these. */
+/**
+ * Returns the names of the leaders, at most one for each cluster, even if the leaders have lost their quorum. The
+ * target `leader` means these members.
+ */
 export function leadersIn(observation: Observation): readonly string[] {
   return clustersOf(observation.processes).flatMap((members) => leaderOf(members, observation)?.name ?? []);
 }
 
-/** Returns those of the leaders that clients can rely on. */
+/** Returns the leaders that clients can rely on. */
 export function followedLeaders(
   observation: Observation,
 ): readonly { readonly name: string; readonly term: number | null }[] {
@@ -223,8 +229,8 @@ export function behindProblem(now: Observation, committed: ReadonlyMap<string, n
 }
 
 /**
- * Groups the members by cluster, the etcds first. If these form only one, those that have never named theirs count as part of it. A run
- * without members has one empty cluster, which never has a leader.
+ * Groups the members by cluster, the etcds first. If the etcds form only one cluster, etcds that have never reported a
+ * cluster id count as part of that cluster. A run without members has one empty cluster, which never has a leader.
  */
 export function clustersOf(processes: readonly ProcessFacts[]): readonly (readonly Member[])[] {
   const members = processes.filter(isMember);
@@ -246,7 +252,7 @@ export function soleMembers({ processes, faults }: Observation): readonly string
     .flatMap((members) => members.map(({ name }) => name));
 }
 
-/** Returns what is known about the cluster of these members, if it is a declared one. */
+/** Returns what is known about the cluster of these members, if the cluster is declared. */
 export function declaredOf(
   [first]: readonly Member[],
   { clusters }: Pick<Observation, 'clusters'>,
@@ -260,7 +266,10 @@ export function alarmsOf(members: readonly Member[]): readonly string[] | undefi
   return reporting.sort((a, b) => (b.member.appliedIndex ?? 0) - (a.member.appliedIndex ?? 0))[0]?.member.alarms;
 }
 
-/** Returns a sentence for each cluster that has an alarm. It names the members if the run has several clusters. */
+/**
+ * Returns a sentence for each cluster that has an alarm. The sentence names the members if the run has several
+ * clusters.
+ */
 export function alarmWarnings({ processes }: Observation): readonly string[] {
   const clusters = clustersOf(processes);
   return clusters.flatMap((members) => {
@@ -272,7 +281,7 @@ export function alarmWarnings({ processes }: Observation): readonly string[] {
 
 /**
  * Returns who votes in a cluster, by the membership that its most advanced member has applied. Until a member reports
- * that, all vote but learners and those that a fault has removed.
+ * the membership, all members vote except learners and the members that a fault has removed.
  */
 export function electorateOf(members: readonly Member[], faults: readonly FaultFacts[]): Electorate<Member> {
   const rankOf = (one: Member) => (isAlive(one) ? (one.member.appliedIndex ?? 0) : -1);
@@ -293,7 +302,7 @@ export function electorateOf(members: readonly Member[], faults: readonly FaultF
 
 /**
  * Returns the names of the etcds that have exited by themselves, and that their cluster no longer lists. A removed
- * member exits with 0, but a real one may panic instead (etcd#21966).
+ * member exits with 0, but a real etcd may panic instead (etcd#21966).
  */
 export function removedMembers({ processes }: Observation): readonly string[] {
   return clustersOf(processes.filter(isEtcd)).flatMap((members) => {
@@ -356,8 +365,8 @@ function lastTermOf(members: readonly Member[]): number {
 }
 
 /**
- * Returns the member that leads a cluster now. Among etcds, it is the one that claims the lead in the highest term, because a leader that is
- * cut off goes on claiming it. A paused member claims nothing.
+ * Returns the member that leads a cluster now. Among etcds, the leader is the member that claims the lead in the
+ * highest term, because a leader that is cut off goes on claiming the lead. A paused member claims nothing.
  */
 function leaderOf(members: readonly Member[], observation: Observation): Member | undefined {
   const declared = declaredOf(members, observation);
@@ -366,13 +375,13 @@ function leaderOf(members: readonly Member[], observation: Observation): Member 
   return claimants.sort((a, b) => (b.member.term ?? 0) - (a.member.term ?? 0))[0];
 }
 
-/** Returns the leader if clients can rely on it: it runs, and among etcds a quorum follows it. */
+/** Returns a leader that clients can rely on: the leader runs, and among etcds has a quorum of followers. */
 function followedLeaderOf(members: readonly Member[], observation: Observation): Member | undefined {
   const leader = leaderOf(members, observation);
   if (leader === undefined || !isAlive(leader)) return undefined;
   if (!isEtcd(leader)) return leader;
   const { voters, needed } = electorateOf(members, observation.faults);
-  // Voters outside the run cannot be asked, but a leader steps down without them.
+  // Voters outside the run cannot be asked, but a leader steps down without their support.
   return voters.includes(leader) && followers(leader, voters) >= needed ? leader : undefined;
 }
 

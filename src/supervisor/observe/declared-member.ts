@@ -1,4 +1,7 @@
-/** Watches one member of a cluster that `clusterctl.yaml` declares: asks it for its role again and again, or reads that from its log. */
+/**
+ * Watches one member of a cluster that `clusterctl.yaml` declares: asks the member for its role again and again, or
+ * reads the role from its log.
+ */
 import { deferred } from '../../base/deferred.ts';
 import { pause } from '../../base/pause.ts';
 import { type Membership, processVariable, type RoleQuery, reportsCommit } from '../config/clusters.ts';
@@ -9,13 +12,16 @@ import type { MemberFacts } from './model.ts';
 import { answerReader, lineReader, type ReportedRole } from './role-answers.ts';
 
 export interface DeclaredListener extends SourceListener {
-  /** The member does not answer any more, so what it has said does not count. */
+  /** The member does not answer any more, so what the member has said does not count. */
   onSilent(): void;
 }
 
-/** A member has no role after this many failed attempts in a row. A single one may be a coincidence. */
+/** A member has no role after this many failed attempts in a row. A single failure may be a coincidence. */
 const failuresUntilSilent = 2;
-/** A role in a log holds until the next line says otherwise. It is repeated at this interval, as if the member had been asked. */
+/**
+ * A role in a log holds until the next line says otherwise. The role is repeated at this interval, as if the member had
+ * been asked.
+ */
 const repeatMs = 250;
 /** How long a line may take from the change that it reports to the supervisor. */
 const lineLagMs = 500;
@@ -25,13 +31,13 @@ const unknownRole: ReportedRole = { role: null, term: null, problem: null };
 export class DeclaredMember implements MemberSource {
   readonly links = new Map();
   readonly membership: Membership;
-  /** From its last response, if no pattern has matched that. See `ReportedRole`. */
+  /** From the member's last response, if no pattern has matched the response. See `ReportedRole`. */
   unmatched: string | undefined;
   readonly #name: string;
   readonly #listener: DeclaredListener;
   readonly #readLines: ReturnType<typeof lineReader> | null;
   #facts: MemberFacts;
-  /** Whether it leads with the term of its candidacy, because its log line had none. */
+  /** Whether the member leads with the term of its candidacy, because its log line had none. */
   #isTermUnconfirmed = false;
   /** Null while the process does not run. */
   #spec: ProcessSpec | null = null;
@@ -82,7 +88,10 @@ export class DeclaredMember implements MemberSource {
     void (question === null ? this.#keepRepeating(signal) : this.#keepAsking(question, this.#spec, signal));
   }
 
-  /** Resolves when a request that begins after this call has ended. It never does if the process ends or is suspended first. */
+  /**
+   * Resolves when a request that begins after this call has ended. Never resolves if the process ends or is suspended
+   * first.
+   */
   async askNow(): Promise<void> {
     if (this.membership.question === null || this.#awake.signal.aborted) return;
     this.#wanted.abort();
@@ -97,7 +106,8 @@ export class DeclaredMember implements MemberSource {
         continue;
       }
       const { role, term, commit = this.#facts.raftIndex } = reading.value;
-      // A line without a term leaves a member in the one that it had, which for a leader must be that of its candidacy.
+      // A line without a term leaves a member in the term that it had, which for a leader must be the term of its
+      // candidacy.
       const keepsTerm = role !== 'leader' || this.#facts.role === 'candidate' || this.#facts.role === 'leader';
       this.#isTermUnconfirmed = role === 'leader' && term === null && keepsTerm && this.#facts.term !== null;
       this.#note({ ...reading.value, commit, term: term ?? (keepsTerm ? this.#facts.term : null) });
@@ -106,8 +116,8 @@ export class DeclaredMember implements MemberSource {
   }
 
   /**
-   * Ends its claim or candidacy if no log line would, and if another member has since come to lead: in a later term, or
-   * without terms at a later time.
+   * Ends this member's claim or candidacy if no log line would, and if another member has since come to lead: in a
+   * later term, or without terms at a later time.
    */
   yieldTo(leader: MemberFacts): void {
     const { role, term, raftIndex: commit, updatedMs } = this.#facts;

@@ -57,7 +57,10 @@ export function durationText(ms: number): string {
   return `${seconds < 60 ? Number(seconds.toFixed(2)) : Math.round(seconds)} s`;
 }
 
-/** Returns a warning for each fault on links that has affected no traffic. Call it at the heal: traffic may come late. */
+/**
+ * Returns a warning for each fault on links that has affected no traffic. Call this function at the heal: traffic may
+ * come late.
+ */
 export function ineffectiveWarnings(faults: readonly FaultFacts[]): readonly string[] {
   const advice = 'send traffic over its links while it lasts';
   return faults

@@ -5,12 +5,12 @@ export interface LeaderPeriod {
   readonly cluster: string;
   /** The name of the process, or the id of a member that does not belong to this run. */
   readonly leader: string;
-  /** Null if its cluster has no terms. */
+  /** Null if the leader's cluster has no terms. */
   readonly term: number | null;
   readonly fromMs: number;
-  /** Null if it leads now. */
+  /** Null if the member still leads now. */
   readonly toMs: number | null;
-  /** How long there was no leader before this one. Null for the first. */
+  /** How long there was no leader before this leader. Null for the first leader. */
   readonly downtimeMs: number | null;
 }
 
@@ -24,7 +24,7 @@ export interface LeaderlessPeriod {
 export interface SplitBrainPeriod {
   readonly members: readonly string[];
   readonly fromMs: number;
-  /** Null if they still do. */
+  /** Null if the members still claim to lead. */
   readonly toMs: number | null;
 }
 
@@ -59,15 +59,15 @@ export function timelineOf(events: readonly RunEvent[]): LeaderTimeline {
   return timeline;
 }
 
-/** Hears of each event once, so it still knows those that a long run has dropped. */
+/** Hears of each event once, so the timeline still knows the events that a long run has dropped. */
 export class LeaderTimeline {
   readonly #periods: LeaderPeriod[] = [];
-  /** For each cluster that has a leader, the index of its period. */
+  /** For each cluster that has a leader, the index of that leader's period. */
   readonly #open = new Map<string, number>();
-  /** For each cluster that has not replaced its last leader yet, when it lost it. */
+  /** For each cluster that has not replaced its last leader yet, when the cluster lost that leader. */
   readonly #lostMs = new Map<string, number>();
 
-  /** In the order in which they began. */
+  /** In the order in which the periods began. */
   get periods(): readonly LeaderPeriod[] {
     return this.#periods;
   }
@@ -85,15 +85,15 @@ export class LeaderTimeline {
     }
     const { to: leader, term } = event;
     const lostMs = this.#lostMs.get(cluster);
-    // The first leader after a restore has no predecessor, but the cluster was without one all the same.
+    // The first leader after a restore has no predecessor, but the cluster was without a leader all the same.
     const downtimeMs = event.downtimeMs ?? (lostMs === undefined ? null : atMs - lostMs);
     this.#lostMs.delete(cluster);
     this.#open.set(cluster, this.#periods.push({ cluster, leader, term, fromMs: atMs, toMs: null, downtimeMs }) - 1);
   }
 
   /**
-   * Returns the times without a leader, in all clusters or in those with these ids. One that still lasts ends at `nowMs`. The time before
-   * the first leader is left out.
+   * Returns the times without a leader, in all clusters or in the clusters with these ids. A period that still lasts
+   * ends at `nowMs`. The time before the first leader is left out.
    */
   leaderless(nowMs: number, clusters?: readonly string[]): LeaderlessPeriod[] {
     const isMeant = (cluster: string) => clusters?.includes(cluster) ?? true;

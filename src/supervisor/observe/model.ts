@@ -1,6 +1,6 @@
 /**
- * A snapshot of a run: processes, cluster members, leader history, links and faults. The dashboard draws this;
- * `status --cluster --json` and NDJSON events report it. These are plain values without behaviour.
+ * A snapshot of a run: processes, cluster members, leader history, links and faults. The dashboard draws the snapshot;
+ * `status --cluster --json` and NDJSON events report the snapshot. These types are plain values without behaviour.
  *
  * Timestamps named `…Ms` are Unix time in milliseconds, unless the name says monotonic. Ids are unpadded hex.
  */
@@ -14,9 +14,12 @@ export type Role = 'leader' | 'follower' | 'candidate' | 'pre-candidate' | 'lear
 /** The `clientError` of a member that responds but cannot serve reads, because its cluster has no leader. */
 export const leaderless = 'it does not know a leader';
 
-/** What a member reports about itself. A field is null until it is known, or if the member does not report it. */
+/**
+ * What a member reports about itself. A field is null until its value is known, or if the member does not report the
+ * field.
+ */
 export interface MemberFacts {
-  /** In a declared cluster, these two are the names of the process and of the cluster. */
+  /** In a declared cluster, these two ids are the names of the process and of the cluster. */
   readonly memberId: string | null;
   readonly clusterId: string | null;
   readonly version: string | null;
@@ -24,13 +27,15 @@ export interface MemberFacts {
   readonly term: number | null;
   /** "0" if the member knows of no leader. */
   readonly leader: string | null;
-  /** The candidate that has its vote in this term, or "0". Only bundled members report it, and `refusal`. */
+  /**
+   * The candidate that has the member's vote in this term, or "0". Only bundled members report `vote` and `refusal`.
+   */
   readonly vote?: string | undefined;
-  /** The last request for a vote that it has refused in this term, since it started. */
+  /** The last request for a vote that the member has refused in this term, since it started. */
   readonly refusal?: AdminRefusal | null | undefined;
   /** The committed index, as in `etcdctl endpoint status`. */
   readonly raftIndex: number | null;
-  /** When `raftIndex` was requested. Absent if the member pushes it, or has not been asked. */
+  /** When `raftIndex` was requested. Absent if the member pushes the index, or has not been asked. */
   readonly indexAskedMs?: number | undefined;
   /** Present if a declared cluster has the setting `commit`, from which `raftIndex` then comes. */
   readonly hasCommit?: true;
@@ -41,28 +46,31 @@ export interface MemberFacts {
   readonly dbBytes: number | null;
   readonly dbInUseBytes: number | null;
   readonly syncP99Ms: number | null;
-  /** How long ago the member heard of a leader. Null unless it would campaign if it heard nothing more. */
+  /** How long ago the member heard of a leader. Null unless the member would campaign if it heard nothing more. */
   readonly heardMs: number | null;
   /** How soon the member would campaign. */
   readonly campaignInMs: number | null;
-  /** The cluster's active alarms, such as `NOSPACE`. Absent if the member has not reported them. */
+  /** The cluster's active alarms, such as `NOSPACE`. Absent if the member has not reported its list of alarms. */
   readonly alarms?: readonly string[] | undefined;
-  /** The sorted ids of the voting members, as far as this member has applied the log. Absent or empty if it does not tell. */
+  /**
+   * The sorted ids of the voting members, as far as this member has applied the log. Absent or empty if the member does
+   * not tell.
+   */
   readonly voters?: readonly string[] | undefined;
-  /** Those of `voters` that have never run. */
+  /** The ids among `voters` that have never run. */
   readonly unstartedVoters?: readonly string[] | undefined;
-  /** Only bundled members report their Raft log, and only while a dashboard shows it. */
+  /** Only bundled members report their Raft log, and only while a dashboard shows the log. */
   readonly log?: RaftLogFacts | undefined;
   /** Empty in a declared cluster. */
   readonly clientUrl: string;
-  /** The latency of the last health check. Null if it failed or none was made. */
+  /** The latency of the last health check. Null if the check failed or none was made. */
   readonly healthMs: number | null;
-  /** If the last health check failed, and the member already led when it began: the term that it led. */
+  /** If the last health check failed, and the member already led when the check began: the term that the member led. */
   readonly unhealthyTerm?: number | null;
   /**
-   * Why the last request to the client address failed. Null if it succeeded, or none was made. An unresponsive etcd is
-   * observed through its log (a bundled member through its admin socket), and has no health. In a declared cluster,
-   * this is why the role, the term or the commit index is unknown.
+   * Why the last request to the client address failed. Null if the request succeeded, or none was made. An unresponsive
+   * etcd is observed through its log (a bundled member through its admin socket), and has no health. In a declared
+   * cluster, this is why the role, the term or the commit index is unknown.
    */
   readonly clientError: string | null;
   /** Bundled members push over their admin socket, and other etcds are polled. The rest serve declared clusters. */
@@ -71,7 +79,10 @@ export interface MemberFacts {
 }
 
 export interface RaftLogFacts extends AdminLog {
-  /** The first and last index of the uncommitted entries that the member was seen to discard, and its term then. */
+  /**
+   * The first and last index of the uncommitted entries that the member was seen to discard, and the member's term
+   * then.
+   */
   readonly replaced?: { readonly from: number; readonly to: number; readonly inTerm: number } | undefined;
 }
 
@@ -113,18 +124,21 @@ export interface ProcessFacts {
   readonly name: string;
   readonly colourIndex: number;
   readonly state: 'waiting' | 'running' | 'stopping' | 'stopped' | 'paused';
-  /** How the process last exited. Null while it runs or before it ran. */
+  /** How the process last exited. Null while the process runs or before it ran. */
   readonly exit: Exit | null;
   /** The same for people: "exited with code 1". */
   readonly ended: string | null;
   /** Why the process need not run: a successful task, `autostart: false`, or the user's stop. Absent in old recordings. */
   readonly idle?: 'done' | 'dormant' | 'stopped' | null | undefined;
   readonly ready: boolean;
-  /** Whether it runs on a pseudo-terminal. */
+  /** Whether the process runs on a pseudo-terminal. */
   readonly tty: boolean;
   readonly pid: number | null;
   readonly port: number | null;
-  /** Where it listens, main address first. Hosts are as in a URL. Absent if unknown, or if it does not run. */
+  /**
+   * Where the process listens, main address first. Hosts are as in a URL. Absent if unknown, or if the process does not
+   * run.
+   */
   readonly listening?: readonly Address[] | undefined;
   /** When this instance started, in Unix milliseconds. */
   readonly startedMs: number | null;
@@ -136,21 +150,24 @@ export interface ProcessFacts {
   readonly member: MemberFacts | null;
   /** Present if the process is `etcd gateway` or `etcd grpc-proxy`: the host and port on which it listens. */
   readonly proxy?: string | undefined;
-  /** Present if it has a data folder for disk faults. */
+  /** Present if the process has a data folder for disk faults. */
   readonly hasData?: true | undefined;
-  /** Present if its declared cluster has the commands `remove` and `add`, or `moveLeader`. Recordings omit both. */
+  /**
+   * Present if the process's declared cluster has the commands `remove` and `add`, or `moveLeader`. Recordings omit
+   * both.
+   */
   readonly changesMembers?: true | undefined;
   readonly movesLeader?: true | undefined;
-  /** Present for a member of a generated cluster, whose name is that of its entry. Recordings omit it. */
+  /** Present for a member of a generated cluster, whose name is the name of its entry. Recordings omit this field. */
   readonly generated?: { readonly entry: string; readonly dataDir: string } | undefined;
-  /** Present for a remote member. It has no process, and counts as stopped while it does not respond. */
+  /** Present for a remote member. Such a member has no process, and counts as stopped while it does not respond. */
   readonly remote?: RemoteFacts | undefined;
 }
 
 /** A member that has left the run, or whose process is now another member. */
 export interface FormerMember extends Pick<ProcessFacts, 'name' | 'colourIndex'> {
   readonly memberId: string;
-  /** When its process left the run. Null if it has stayed. */
+  /** When the member's process left the run. Null if the process has stayed. */
   readonly leftMs: number | null;
 }
 
@@ -192,8 +209,8 @@ export interface CallFacts {
   /** Present if a connection has switched to TLS within PostgreSQL's or MySQL's protocol, which hides its writes. */
   readonly isEncrypted?: true;
   /**
-   * Present if the caller has sent a write to PostgreSQL, Redis or MySQL, or has run stored code there. That is observed
-   * only after `RelayCalls.watchForWrites`.
+   * Present if the caller has sent a write to PostgreSQL, Redis or MySQL, or has run stored code there. Writes are
+   * observed only after `RelayCalls.watchForWrites`.
    */
   readonly hasWritten?: true;
   /** What has come of the last `stale-primary` on the link, also after its heal. */
@@ -206,11 +223,14 @@ export type LinkProtocol = 'postgres' | 'redis' | 'mysql' | 'other' | 'encrypted
 /** The connections that `stale-primary` has made read-only. */
 export interface ReadOnlyFacts {
   readonly connections: number;
-  /** How many of them are still open. */
+  /** How many of these connections are still open. */
   readonly open: number;
-  /** The first error that a caller has got for a write. It contains nothing of the request but the name of its command. */
+  /**
+   * The first error that a caller has got for a write. The error contains nothing of the request but the name of its
+   * command.
+   */
   readonly error: string | null;
-  /** Why the fault has missed a connection, if it has. `whyMissed` in src/faults puts that into words. */
+  /** Why the fault has missed a connection, if any. `whyMissed` in src/faults puts the obstacle into words. */
   readonly obstacle?: ReadOnlyObstacle | undefined;
 }
 
@@ -231,7 +251,7 @@ export type ReadOnlyObstacle = (typeof readOnlyObstacles)[number];
 export interface Aftermath {
   /** For people. If the fault has had no effect, this names the cause. */
   readonly summary: string;
-  /** The connections that the fault has missed, although it has had an effect on others. */
+  /** The connections that the fault has missed, although the fault has had an effect on other connections. */
   readonly gaps: readonly string[];
   /** The sum over all links of the fault. */
   readonly readOnly: ReadOnlyFacts;
@@ -242,18 +262,21 @@ export interface ServiceFacts {
   readonly name: string;
   /** `HOST:PORT` or the path of a unix socket. Several have commas between them. */
   readonly address: string;
-  /** Whether it has accepted the supervisor's last connection, which no fault affects. */
+  /** Whether the service has accepted the supervisor's last connection, which no fault affects. */
   readonly isUp: boolean;
-  /** Why it is down, or null. */
+  /** Why the service is down, or null. */
   readonly error: string | null;
 }
 
-/** An address outside the run that processes have connected to, and that no service has. Faults do not reach it. */
+/**
+ * An address outside the run that processes have connected to, and that no service has. Faults do not reach the
+ * address.
+ */
 export interface UndeclaredAddress {
   /** `HOST:PORT`. */
   readonly address: string;
   readonly callers: readonly string[];
-  /** The line under `services:` that would declare it. */
+  /** The line under `services:` that would declare the address. */
   readonly declaration: string;
 }
 
@@ -265,9 +288,12 @@ export interface FaultFacts {
   readonly type: string;
   /** The command that injects the same fault, such as "partition --isolate etcd1". */
   readonly command: string;
-  /** The same command as data; `injectionOf` in src/faults gives it its type. Releases up to 0.2.0 omit it. */
+  /**
+   * The same command as data; `injectionOf` in src/faults gives the command its type. Releases up to 0.2.0 omit this
+   * field.
+   */
   readonly injection?: object | undefined;
-  /** How much later messages arrive because of it. Null if it delays none. */
+  /** How much later messages arrive because of the fault. Null if the fault delays none. */
   readonly delayMs: number | null;
   /** What the fault does, for people: "etcd1 is cut off from etcd2, etcd3". */
   readonly text: string;
@@ -277,18 +303,18 @@ export interface FaultFacts {
   readonly share?: 'all' | 'majority' | 'minority' | undefined;
   /** The directions of links that the fault touches. */
   readonly links: readonly FaultLink[];
-  /** Present if the fault suspends and resumes its targets all the time. They are not shown as paused. */
+  /** Present if the fault suspends and resumes its targets all the time. The targets are not shown as paused. */
   readonly isSuspending?: true;
   /** Present if the connections that the fault has hit stay under its effect after its end. */
   readonly staysInEffect?: true;
   /** Present if the fault is switched on and off all the time. */
   readonly isFlapping?: true;
   readonly injectedMs: number;
-  /** When the effect of the fault was first observed. Null if it has not been yet. */
+  /** When the effect of the fault was first observed. Null if no effect has been observed yet. */
   readonly effectiveMs: number | null;
-  /** The same moment under its name in 0.1.0. It is only written, for other programs. */
+  /** The same moment under its name in 0.1.0. This field is only written, for other programs. */
   readonly bitMs?: number | null;
-  /** When the supervisor heals the fault. Null if it needs an explicit heal. */
+  /** When the supervisor heals the fault. Null if the fault needs an explicit heal. */
   readonly healsMs: number | null;
   /** Present only once the fault is healed. */
   readonly aftermath?: Aftermath;
@@ -324,7 +350,7 @@ export type RunEvent =
       readonly from: string;
       readonly term: number | null;
     }
-  /** Several members of a declared cluster claim to lead. Reported again when their number changes. */
+  /** Several members of a declared cluster claim to lead. Reported again when the number of rivals changes. */
   | {
       readonly type: 'two-leaders';
       readonly atMs: number;
@@ -338,7 +364,7 @@ export type RunEvent =
       readonly cluster: string;
       /** The member that campaigns, or asks whether it may (pre-vote). */
       readonly member: string;
-      /** The term in which it wants to lead. */
+      /** The term in which the member wants to lead. */
       readonly term: number;
     }
   | { readonly type: 'fault-injected'; readonly atMs: number; readonly fault: FaultFacts }
@@ -365,10 +391,10 @@ export interface MessageFacts extends Omit<AdminMessage, 'at'> {
   readonly atMs: number;
 }
 
-/** The most messages that are kept: those of some fifty elections among three members. */
+/** The most messages that are kept: the messages of some fifty elections among three members. */
 export const messagesMax = 2_000;
 
-/** The maximum number of retained events. Only a crash loop that lasts for days exceeds it. */
+/** The maximum number of retained events. Only a crash loop that lasts for days exceeds this limit. */
 export const eventsMax = 10_000;
 
 export interface Observation {
@@ -380,17 +406,20 @@ export interface Observation {
   /** The declared clusters. Absent if the run has none. */
   readonly clusters?: readonly ClusterFacts[];
   readonly links: readonly LinkFacts[];
-  /** Who has connected to whom through the relay. Absent if the run has none. */
+  /** Who has connected to whom through the relay. Absent if the run has no relay. */
   readonly calls?: readonly CallFacts[];
   /** Absent if none is declared. */
   readonly services?: readonly ServiceFacts[];
-  /** Why output does not reach the log history. Absent while it does. */
+  /** Why output does not reach the log history. Absent while the output is stored. */
   readonly historyError?: string | undefined;
   readonly faults: readonly FaultFacts[];
   /** Absent in recordings, and if the supervisor is 0.8.0 or older. */
   readonly leaderBaselines?: readonly LeaderBaseline[] | undefined;
-  /** The last `eventsMax` events of the run, oldest first. New ones are appended, and `atMs` never decreases. */
+  /** The last `eventsMax` events of the run, oldest first. New events are appended, and `atMs` never decreases. */
   readonly events: readonly RunEvent[];
-  /** The last `messagesMax` election messages, oldest first. They are collected only while there is a subscriber. */
+  /**
+   * The last `messagesMax` election messages, oldest first. The messages are collected only while there is a
+   * subscriber.
+   */
   readonly messages: readonly MessageFacts[];
 }

@@ -41,25 +41,31 @@ export interface ObserverOptions {
 /** Receives the roles that the members of all clusters report. */
 export interface RoleListener {
   onSample(sample: RoleSample): void;
-  /** The process has exited, is suspended, or has left its cluster. It reports nothing until it is awake again. */
+  /**
+   * The process has exited, is suspended, or has left its cluster. The process reports nothing until it is awake again.
+   */
   onAsleep(process: string): void;
-  /** It first gets the last sample of each member that is awake, because a fault may precede the next one. */
+  /**
+   * The listener first gets the last sample of each member that is awake, because a fault may precede the next sample.
+   */
   readonly needsLastSamples?: true;
 }
 
 /** The interval between two polls of etcds that do not report by themselves. */
 const tickMs = 500;
-/** These four are in ticks. Without members, no leader depends on how soon an external pause is noticed. */
+/** These four intervals are in ticks. Without members, no leader depends on how soon an external pause is noticed. */
 const usageEvery = 2;
 const usageWithoutMembersEvery = 6;
 const healthEvery = 4;
 const metricsEvery = 10;
-/** The interval of bundled members' periodic reports, with and without a viewer. They also report every change. */
+/**
+ * The interval of bundled members' periodic reports, with and without a viewer. The members also report every change.
+ */
 const watchedPushMs = 500;
 const idlePushMs = 10_000;
 /** A little longer than one poll can take. */
 const pollTimeoutMs = 1_200;
-/** How long the observer keeps looking after a single request, so that the next one finds rates. */
+/** How long the observer keeps looking after a single request, so that the next request finds rates. */
 const leaseMs = 10_000;
 
 export class Observer {
@@ -96,13 +102,13 @@ export class Observer {
     this.#observation = { atMs: startedMs, startedMs, processes: [], links: [], faults: [], events: [], messages: [] };
   }
 
-  /** Sets whose processes are watched. The function is called whenever they may have changed. */
+  /** Sets whose processes are watched. The function is called whenever the processes may have changed. */
   watch(processes: () => readonly ObservedProcess[]): void {
     this.#processes = processes;
     this.changed();
   }
 
-  /** Starts observing these remote members. Call `changed` when one stops or resumes responding. */
+  /** Starts observing these remote members. Call `changed` when a member stops or resumes responding. */
   watchRemote(members: readonly RemoteMember[]): void {
     this.#remote = members;
     for (const { spec } of members) this.#expectEtcd(spec).started(spec);
@@ -166,7 +172,7 @@ export class Observer {
 
   /**
    * Streams the Raft messages that bundled members report, until the returned function is called. Both ends of a link
-   * report them, and reports from different members arrive in any order.
+   * report the messages, and reports from different members arrive in any order.
    */
   followMessages(listener: (messages: readonly AdminMessage[]) => void): () => void {
     this.#messageListeners.add(listener);
@@ -212,7 +218,10 @@ export class Observer {
     return this.observation();
   }
 
-  /** From now on, `new-leader` requires another election, as in a new run. `timeoutMs` is that of the members' status. */
+  /**
+   * From now on, `new-leader` requires another election, as in a new run. `timeoutMs` is the timeout for the members'
+   * status.
+   */
   async resetLeaderBaselines(timeoutMs: number): Promise<void> {
     if (!this.#events.baselines.isDisturbed) return;
     // The last election may not have been reported yet.
@@ -221,7 +230,10 @@ export class Observer {
     this.#dirty = true;
   }
 
-  /** Resolves to an observation with current roles. Unlike `poll`, it waits neither for paused members nor for health checks. */
+  /**
+   * Resolves to an observation with current roles. Unlike `poll`, this method waits neither for paused members nor for
+   * health checks.
+   */
   async pollRoles(timeoutMs: number): Promise<Observation> {
     if (this.#usage.hasResumedProcess()) this.#measure();
     const running = this.#runningEtcds();
@@ -305,7 +317,7 @@ export class Observer {
     this.changed();
   }
 
-  /** Called when the main process has exited. Its descendants may still be alive. */
+  /** Called when the main process has exited. The process's descendants may still be alive. */
   exited({ name }: ProcessSpec, exit: Exit): void {
     const member = this.#members.get(name);
     if (member !== undefined) {
@@ -353,7 +365,7 @@ export class Observer {
       if (!(member instanceof DeclaredMember)) return wanted.get(name) !== undefined;
       return member.membership !== wanted.get(name) && !isDeepStrictEqual(member.membership, wanted.get(name));
     });
-    // Both of these call back, so the map is brought up to date first.
+    // Ending a source and starting a source both call back, so the map is brought up to date first.
     for (const [name] of outdated) this.#members.delete(name);
     const added = processes.flatMap(({ spec, state }) => {
       if (spec.membership === undefined || this.#members.has(spec.name)) return [];
@@ -482,7 +494,7 @@ export class Observer {
     return this.#isWatched() ? watchedPushMs : idlePushMs;
   }
 
-  /** Starts the measurements that are needed now, and stops the others. */
+  /** Starts the measurements that are needed now, and stops the other measurements. */
   #pace(): void {
     for (const member of this.#etcds()) {
       member.pushEvery(this.#pushMs(), this.#raftLogWatchers.size > 0);
@@ -535,7 +547,7 @@ export class Observer {
   }
 
   #openProbe(): Promise<Probe> {
-    // A reload may have changed their certificates.
+    // A reload may have changed the etcds' certificates.
     for (const { spec } of this.#processes()) this.#etcd(spec.name)?.reachedAt(spec.endpoint);
     this.#probe ??= this.#options.openProbe();
     return this.#probe;

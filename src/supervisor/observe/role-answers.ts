@@ -10,14 +10,17 @@ import { withTimeLimit } from '../output/time-limit.ts';
 import type { Role } from './model.ts';
 
 export interface ReportedRole {
-  /** Null if the response names none. Such a member does not lead. */
+  /** Null if the response names no role. Such a member does not lead. */
   readonly role: Role | null;
   readonly term: number | null;
   /** Absent unless the cluster has the setting `commit`, or the pattern has that group. */
   readonly commit?: number | null;
   /** What is missing from the response, or null. */
   readonly problem: string | null;
-  /** Present if no pattern matches the response: its line in which a pattern matches only a part, or else all of it. */
+  /**
+   * Present if no pattern matches the response: the response's line in which a pattern matches only a part, or else the
+   * whole response.
+   */
   readonly unmatched?: string;
 }
 
@@ -25,9 +28,12 @@ const roles = ['leader', 'candidate', 'follower'] as const;
 
 /** The time limit for finding the groups in a line that has matched. */
 const termMs = 200;
-/** A time limit starts a thread, which delays the report of a role on a busy machine. So few lines go without one. */
+/**
+ * A time limit starts a thread, which delays the report of a role on a busy machine. So few lines go without a time
+ * limit.
+ */
 const fewLines = 4;
-/** So many lines of an unmatched response are searched for one that a pattern nearly matches. */
+/** So many lines of an unmatched response are searched for a line that a pattern nearly matches. */
 const nearLinesMax = 50;
 
 /** The role in a log line. Fails if a pattern times out. */
@@ -114,7 +120,7 @@ function noRole(problem: string): ReportedRole {
   return { role: null, term: null, problem };
 }
 
-/** Parses a term or an index. Null unless a `number` holds it exactly. */
+/** Parses a term or an index. Null unless a `number` holds the value exactly. */
 function countOf(text: string | null): number | null {
   return text !== null && /^\d+$/.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : null;
 }

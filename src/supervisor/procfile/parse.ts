@@ -17,11 +17,11 @@ const adviceByKey: ReadonlyMap<string, string> = new Map([
 /** One process as the Procfile declares it. */
 export interface Entry {
   readonly name: string;
-  /** The command line for `/bin/sh -c`. It may be empty, which succeeds at once. */
+  /** The command line for `/bin/sh -c`. The command may be empty, which succeeds at once. */
   readonly command: string;
   /**
-   * The position among all entries of the file, from 0. Ports and colours follow it, so they stay the same when only some entries run. A
-   * duplicate takes a position too, as in goreman.
+   * The position among all entries of the file, from 0. Ports and colours follow the position, so they stay the same
+   * when only some entries run. A duplicate takes a position too, as in goreman.
    */
   readonly index: number;
   readonly line: number;
@@ -29,7 +29,7 @@ export interface Entry {
 
 export interface Procfile {
   readonly file: string;
-  /** Names are unique. If two entries have the same one, the first counts, as in goreman. */
+  /** Names are unique. If two entries have the same name, the first counts, as in goreman. */
   readonly entries: readonly Entry[];
   readonly problems: readonly Problem[];
 }
@@ -64,7 +64,7 @@ export function parseProcfile(file: string, text: string): Procfile {
     before = { end, column };
 
     if (line.type === 'pair' && (isRest || isColonOfCommand(line))) {
-      index++; // goreman counts it as an entry, so later ones keep their ports
+      index++; // goreman counts the line as an entry, so later entries keep their ports
       if (isRest)
         report('warning', line.name.column, 'continued', 'ignored: continuation of the previous line', noContinuation);
       else
@@ -118,13 +118,13 @@ type Pair = Extract<Line, { type: 'pair' }>;
 
 /** The line before, apart from comments. */
 interface Before {
-  /** Its text after the colon, or all if it has none. */
+  /** The line's text after the colon, or all of the text if the line has no colon. */
   readonly end: string;
-  /** Where the name of its entry begins. NaN if it belongs to none. */
+  /** Where the name of the line's entry begins. NaN if the line belongs to no entry. */
   readonly column: number;
 }
 
-/** Whether this line is the rest of a wrapped command. False if it begins like an entry. */
+/** Whether this line is the rest of a wrapped command. False if the line begins like an entry. */
 function continues(line: Extract<Line, { type: 'pair' | 'text' }>, before: Before | null): boolean {
   if (before === null) return false;
   const hasBackslash = before.end.endsWith('\\');
@@ -176,9 +176,9 @@ function columnOf(piece: Piece, pattern: RegExp): number {
 }
 
 /**
- * Recognizes YAML that was named in place of a Procfile. Every `key: value` in it would be run as a command.
- * Returns the error if a key has nested content, and either the key or the name of the file is typical of YAML. A flat list of
- * `name: command` is a Procfile, whatever the file is called.
+ * Recognizes YAML that was named in place of a Procfile. Every `key: value` in such a file would be run as a command.
+ * Returns the error if a key has nested content, and either the key or the name of the file is typical of YAML. A flat
+ * list of `name: command` is a Procfile, whatever the file is called.
  */
 function yamlProblem(file: string, lines: readonly Line[]): Problem | null {
   const written = lines.filter((line) => line.type === 'pair' || line.type === 'text');
