@@ -36,7 +36,7 @@ export type ParsedCommand =
   | { readonly type: 'subcommand'; readonly name: 'gateway' | 'grpc-proxy'; readonly args: readonly string[] }
   /** Print `text` on stderr as it is, not as a log line. */
   | { readonly type: 'usageError'; readonly exitCode: 1 | 2; readonly text: string }
-  /** Log the lines; the last one gives the reason. `log` is null if the logging flags are wrong or not checked yet. */
+  /** Log the lines; the last line gives the reason. `log` is null if the logging flags are wrong or not checked yet. */
   | {
       readonly type: 'invalid';
       readonly exitCode: 1;
@@ -44,7 +44,7 @@ export type ParsedCommand =
       readonly lines: readonly StartupLine[];
     };
 
-/** The input without --etcd-version, and the release that it chose. */
+/** The input without --etcd-version, and the release that the flag chose. */
 interface ReleaseInput extends CommandInput {
   readonly release: Release;
 }
@@ -210,7 +210,10 @@ function advertisedClientUrls(flags: EtcdFlags, file: string | null): readonly E
   return missing && file === null ? [] : flags.values['advertise-client-urls'];
 }
 
-/** Returns the values with the URLs to advertise. Other machines can reach them if the member listens on all addresses. */
+/**
+ * Returns the values with the URLs to advertise. Other machines can reach these URLs if the member listens on all
+ * addresses.
+ */
 function withReachableUrls(
   { readFile }: CommandInput,
   given: EtcdFlagValues,
@@ -232,7 +235,10 @@ function withReachableUrls(
   return values;
 }
 
-/** Whether the list of members, if there is one, has the peer URL that this member advertises. Without it, the member could not start. */
+/**
+ * Whether the list of members, if there is one, has the peer URL that this member advertises. Without that URL, the
+ * member could not start.
+ */
 function isListed(values: EtcdFlagValues): boolean {
   const list = initialClusterOf(values);
   return (
@@ -241,7 +247,7 @@ function isListed(values: EtcdFlagValues): boolean {
   );
 }
 
-/** The flags of advertised URLs, each with that of the listeners behind them. */
+/** The flags of advertised URLs, each with the flag of the listeners behind those URLs. */
 const advertisingFlags = [
   ['initial-advertise-peer-urls', 'listen-peer-urls'],
   ['advertise-client-urls', 'listen-client-urls'],
@@ -300,7 +306,7 @@ function invalid(input: CommandInput, lines: StartupLines, log: LogConfig | null
   return { type: 'invalid', exitCode: 1, log, lines: lines.lines };
 }
 
-/** Returns four lines in etcd's format. Tools read the first one. The third names Node.js, which runs this member. */
+/** Returns four lines in etcd's format. Tools read the first line. The third names Node.js, which runs this member. */
 function versionText({ version }: Release): string {
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
   return [
