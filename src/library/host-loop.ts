@@ -1,4 +1,4 @@
-/** Runs clusters for another program (`host-process.ts`), one after the other, and ends with it. */
+/** Runs clusters for another program (`host-process.ts`), one after the other, and ends with that program. */
 
 import { resolve } from 'node:path';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
@@ -26,9 +26,9 @@ import type { ClusterErrorCode, Member } from './api.ts';
 import type { ClusterRequest, HostQuery, HostReady, HostReply, HostRequest } from './host-protocol.ts';
 import { SummaryRecorder } from './summary-recorder.ts';
 
-/** Makes this process a host. `inProcess` starts members as objects; with null they are processes. */
+/** Makes this process a host. `inProcess` starts members as objects; with null the members are processes. */
 export function runHost(inProcess: StartInProcess | null): void {
-  // When the terminal is closed, the program decides whether it ends, and its clusters follow.
+  // When the terminal is closed, the program decides whether to end, and its clusters follow.
   process.on('SIGHUP', () => {});
   const extraCa = process.env[extraCaVariableAside];
   delete process.env[extraCaVariableAside];
@@ -58,9 +58,9 @@ async function hostAll(inProcess: StartInProcess | null): Promise<number> {
     if (request === 'gone') return 0;
     if (request.type !== 'start') throw new Error(`there is no cluster to ${request.type}`);
     const end = await host(request, inProcess && counted(inProcess));
-    // Only the end of this process takes its ports and files from a member that hangs.
+    // Only the end of this process takes the ports and files away from a member that hangs.
     if (end.type === 'over' || (end.type === 'closed' && openMembers > 0)) return 0;
-    // Whatever the program asks next, it asks after it has read this.
+    // The program sends its next request only after reading this reply.
     next = nextRequest();
     await answer(end);
     if (end.type === 'failed') return 1;
@@ -85,7 +85,7 @@ function nextRequest(signal?: AbortSignal): Promise<HostRequest | 'gone'> {
   });
 }
 
-/** Resolves to the result of the work, or to what the program does before there is one. */
+/** Resolves to the result of the work, or to what the program does before there is a result. */
 function unlessInterrupted<T>(work: Promise<T>): Promise<T | HostRequest | 'gone'> {
   const listening = new AbortController();
   return Promise.race([work, nextRequest(listening.signal)]).finally(() => listening.abort());
@@ -94,9 +94,9 @@ function unlessInterrupted<T>(work: Promise<T>): Promise<T | HostRequest | 'gone
 /** `over`: the program is gone, or all processes have ended by themselves. */
 type HostEnd = Extract<HostReply, { readonly type: 'failed' | 'closed' }> | { readonly type: 'over' };
 
-/** Runs a cluster until it ends, and resolves to the reason why it ended. */
+/** Runs a cluster until it ends, and resolves to the reason why the cluster ended. */
 async function host(request: ClusterRequest, inProcess: StartInProcess | null): Promise<HostEnd> {
-  /** Those that the program has not been told yet. */
+  /** The qualifiers that the program has not been told yet. */
   const qualifiers: Qualifier[] = [];
   const onNotice = (notice: Notice) => {
     if (isQualifier(notice))
@@ -156,7 +156,10 @@ function isQuery(message: unknown): message is HostQuery {
   );
 }
 
-/** Says that the cluster is ready, and resets it whenever the program asks. Resolves when it is to be closed. */
+/**
+ * Says that the cluster is ready, and resets the cluster whenever the program asks. Resolves when the cluster is to be
+ * closed.
+ */
 async function serve(run: Run, summary: SummaryRecorder, ready: HostReady): Promise<HostEnd> {
   const ended = run.ended.then(() => 'gone' as const);
   const specs = () => run.supervisor.processes.map(({ spec }) => spec);
@@ -182,7 +185,10 @@ async function serve(run: Run, summary: SummaryRecorder, ready: HostReady): Prom
   }
 }
 
-/** Whether the process is a member that is not bundled. A script that runs one does not count, because it may have something to clean up. */
+/**
+ * Whether the process is a member that is not bundled. A script that runs a member does not count, because the script
+ * may have something to clean up.
+ */
 function isRealEtcd({ command, adminSocket }: ProcessSpec): boolean {
   return runsEtcdMember(command) && adminSocket === null;
 }
@@ -234,7 +240,7 @@ async function membersOf(specs: readonly ProcessSpec[]): Promise<readonly Member
   return (await Promise.all(members)).flat();
 }
 
-/** Resolves to null if it is not known, as for an etcd that a script starts. */
+/** Resolves to null if the data folder is not known, as for an etcd that a script starts. */
 async function dataDirOf(spec: ProcessSpec): Promise<string | null> {
   if (!runsEtcdMember(spec.command)) return null;
   const given = (await etcdOptionOf(spec))('data-dir');

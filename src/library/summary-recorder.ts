@@ -1,4 +1,6 @@
-/** Collects the events and the output for a summary in the process of the run, which sees them before the log history. */
+/**
+ * Collects the events and the output for a summary in the process of the run, which sees both before the log history.
+ */
 
 import { setMaxListeners } from 'node:events';
 import { lastChars } from '../base/shortened.ts';
@@ -12,7 +14,7 @@ import { type SummaryEvent, type SummaryForm, type SummaryOutput, summaryText } 
 
 /** At least this many characters from the end of each output are kept. */
 const tailLength = 32 * 1024;
-/** Exits come from the supervisor instead, because the timeline has only those of members. */
+/** Exits come from the supervisor instead, because the timeline has only the exits of members. */
 const shownTypes: readonly RunEvent['type'][] = [
   'fault-injected',
   'fault-healed',
@@ -25,7 +27,7 @@ interface UnexpectedExit {
   readonly atMs: number;
   /** The number of the instance that has exited. */
   readonly starts: number;
-  /** The end of the output, without that of later instances. */
+  /** The end of the output, without the output of later instances. */
   tail: string;
 }
 
@@ -41,7 +43,7 @@ export class SummaryRecorder {
 
   constructor(run: Run) {
     this.#run = run;
-    setMaxListeners(0, this.#listening.signal); // one for each process
+    setMaxListeners(0, this.#listening.signal); // a listener for each process
     run.listen((name, block) => this.#onOutput(name, block), this.#listening.signal);
     run.onExit((process, exit) => this.#onExit(process, exit));
   }

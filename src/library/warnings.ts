@@ -1,4 +1,7 @@
-/** The qualifiers of one cluster's tests: shows each, and turns them into an error if `failOnWarnings` says so. */
+/**
+ * The qualifiers of one cluster's tests: shows each qualifier, and turns the qualifiers into an error if
+ * `failOnWarnings` says so.
+ */
 import {
   type AcceptedCode,
   atPlace,
@@ -17,7 +20,10 @@ import { suggest } from '../base/suggest.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import { ClusterError } from './api.ts';
 
-/** `isReleased`: the field `warnings` of a session has such an item. It gets no others, because Python may raise them. */
+/**
+ * `isReleased`: the field `warnings` of a session has such an item. That field gets no other items, because Python may
+ * raise its items.
+ */
 export type ShowQualifier = (item: Qualifier, isReleased: boolean) => void;
 
 /** Has every key of `T`, or of any of its variants, so that the compiler rejects a list that lacks a new option. */
@@ -26,7 +32,10 @@ type KnownOptions<T> = Record<T extends unknown ? keyof T : never, true>;
 /** The exit code of a program that has ended before a warning could fail its test, as for an inconclusive scenario. */
 const inconclusiveExitCode = 3;
 
-/** The messages so far. A test suite may start many clusters with the same mistake, and needs to see it only once. */
+/**
+ * The messages so far. A test suite may start many clusters with the same mistake, and needs to see each message only
+ * once.
+ */
 const emitted = new Set<string>();
 
 /** Emits a Node warning, which appears on standard error and at `process.on('warning')`. */
@@ -42,7 +51,7 @@ export class Warnings {
   readonly #show: ShowQualifier;
   /** The codes that only the current test accepts. */
   #accepted: readonly AcceptedCode[] = [];
-  /** The lines of the current test's items, so that each counts once. */
+  /** The lines of the current test's items, so that each item counts once. */
   readonly #known = new Set<string>();
   /** The items that no call has judged yet. */
   #pending: readonly Qualifier[] = [];
@@ -64,7 +73,7 @@ export class Warnings {
     }
   }
 
-  /** Warns about each option that is not one of `known`. `caller` is the function that was given them. */
+  /** Warns about each option that is not one of `known`. `caller` is the function that was given the options. */
   ofUnknown<T extends object>(caller: string, options: T, known: NoInfer<KnownOptions<T>>): void {
     const names = Object.keys(known);
     const texts = Object.keys(options)
@@ -92,7 +101,7 @@ export class Warnings {
     this.add(qualifiers);
   }
 
-  /** Accepts these codes for all of the current test, also for its earlier warnings. */
+  /** Accepts these codes for all of the current test, also for the test's earlier warnings. */
   accept(codes: readonly AcceptedCode[]): void {
     this.#accepted = [...this.#accepted, ...codes];
     this.add(this.#pending.flatMap((item) => stackHints(item, this.#currentPolicy)));
@@ -113,7 +122,7 @@ export class Warnings {
     return new ClusterError('inconclusive', [...preventing.map(qualifierLine), advice].join('\n'));
   }
 
-  /** Like `takeError`. The next test starts without the warnings and the accepted codes of this one. */
+  /** Like `takeError`. The next test starts without the warnings and the accepted codes of this test. */
   endTest(): ClusterError | null {
     const error = this.takeError();
     this.#accepted = [];
