@@ -96,7 +96,10 @@ export function kindOf(command: Injection): FaultKind<Injection> {
   return kind.variantFor?.(command) ?? kind;
 }
 
-/** Returns the kind that carries out a plan. If commands of the user do that, only the words of the usual one apply. */
+/**
+ * Returns the kind that carries out a plan. If commands of the user carry out the plan, only the words of the usual
+ * kind apply.
+ */
 export function carrierOf({ command, isRemote, isDeclared }: Plan<Injection>): FaultKind<Injection> {
   const kind = kindOf(command);
   if (isRemote !== true && isDeclared !== true) return kind;

@@ -4,7 +4,7 @@ import type { CallRecord } from '../model/call.ts';
 import { OptionalTls } from '../protocols/postgres/optional-tls.ts';
 
 type Ends = Pick<CallRecord, 'caller' | 'server'>;
-/** A socket that leads to the server. It may still be connecting. */
+/** A socket that leads to the server. The socket may still be connecting. */
 export type ServerSocket = Pick<Socket, 'connecting' | 'once' | 'remoteAddress'>;
 
 /** A link on which a connection has failed because the relay declined TLS. Later connections keep their TLS. */

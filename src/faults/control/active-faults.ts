@@ -1,4 +1,4 @@
-/** The active faults of a run. Reports their changes as events and log lines; others decide on them. */
+/** The active faults of a run. Reports their changes as events and log lines; other files decide on the changes. */
 import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Aftermath, FaultFacts } from '../../supervisor/observe/model.ts';
 import { effectiveAt } from '../../supervisor/observe/upgrade.ts';
@@ -20,7 +20,7 @@ export interface ActiveFault extends Injected {
   /** The command as it was given, with words such as `leader`. */
   readonly request: Injection;
   readonly kind: FaultKind<Injection>;
-  /** How often its process had been started before the fault. */
+  /** How often the fault's process had been started before the fault. */
   readonly starts: number;
   /** Aborted when the fault has ended or is being healed. */
   readonly lifetime: AbortController;
@@ -29,16 +29,17 @@ export interface ActiveFault extends Injected {
   /** Null if the fault stays for as long as it is active. */
   readonly flapping: Flapping | null;
   /**
-   * Resolves when the process has exited, the links have been checked once, or that has timed out. A timed heal waits
-   * for it, because a fault would count as ineffective if that takes longer than `--for`.
+   * Resolves when the process has exited, the links have been checked once, or the wait for either has timed out. A
+   * timed heal waits for this promise, because a fault would count as ineffective if the check takes longer than
+   * `--for`.
    */
   checked?: Promise<unknown>;
-  /** The id of the fault that this one has deferred, once that is injected. */
+  /** The id of the fault that this fault has deferred, once the deferred fault is injected. */
   successor?: string;
 }
 
 export class ActiveFaults {
-  /** The links of an instantaneous fault that changes them while it runs. */
+  /** The links of an instantaneous fault that changes links while it runs. */
   steered: (SteeredLinks & { readonly plan: FaultPlan }) | null = null;
   /** The instantaneous faults on links that are in progress. All but the first are about to be refused. */
   readonly steerers = new Set<ActiveFault>();
@@ -57,12 +58,12 @@ export class ActiveFaults {
     this.#heal = heal;
   }
 
-  /** All of them, oldest first. */
+  /** All active faults, oldest first. */
   get all(): readonly ActiveFault[] {
     return [...this.#byId.values()];
   }
 
-  /** What they are to do now, without those that are absent for a while or being healed. */
+  /** What the faults are to do now, without the faults that are absent for a while or being healed. */
   get plans(): readonly FaultPlan[] {
     const { steered } = this;
     const plans = this.all.flatMap(({ plan, kind, flapping, lifetime }) => {
@@ -142,7 +143,7 @@ export class ActiveFaults {
     return new HealTimer(forMs, options, this.#options.processes);
   }
 
-  /** Removes a fault that could not be applied. It has not been announced yet. */
+  /** Removes a fault that could not be applied. The fault has not been announced yet. */
   withdraw({ facts, lifetime, timer, flapping }: ActiveFault): void {
     this.#byId.delete(facts.id);
     if (facts.id === `f${this.#lastId}`) this.#lastId--;
@@ -151,7 +152,7 @@ export class ActiveFaults {
     flapping?.end();
   }
 
-  /** Reports that a fault has been applied, and what it misses. */
+  /** Reports that a fault has been applied, and what the fault misses. */
   injected(active: ActiveFault, gaps: readonly string[] = []): void {
     active.facts = { ...active.facts, text: [active.facts.text, ...gaps].join('; ') };
     const { facts } = active;
@@ -167,13 +168,13 @@ export class ActiveFaults {
     this.#options.onEvent({ type: 'fault-effective', atMs, id, afterMs: atMs - injectedMs });
   }
 
-  /** Adds to the text of a fault what has come of it, or why it has had no effect. */
+  /** Adds to the text of a fault what has come of the fault, or why the fault has had no effect. */
   explain(active: ActiveFault, reason: string): void {
     active.facts = { ...active.facts, text: `${active.plan.text}; ${reason}` };
     this.#note(active.facts, reason);
   }
 
-  /** Records what a lifted fault has left behind. That may show an effect which came after the last poll. */
+  /** Records what a lifted fault has left behind. The aftermath may show an effect which came after the last poll. */
   setAftermath(active: ActiveFault, aftermath: Aftermath): void {
     if (!this.#byId.has(active.facts.id)) return;
     if (active.facts.effectiveMs === null && aftermath.readOnly.connections > 0) this.markEffective(active);
@@ -186,7 +187,7 @@ export class ActiveFaults {
     this.#note(facts, 'is being healed');
   }
 
-  /** Ends a fault and reports it as healed. Its effect is undone by others. Safe to repeat. */
+  /** Ends a fault and reports it as healed. Other code undoes the effect. Safe to repeat. */
   end(active: ActiveFault): void {
     const { id, command, aftermath } = active.facts;
     if (!this.#byId.delete(id) && active.kind.lasts) return;

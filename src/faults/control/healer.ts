@@ -1,4 +1,7 @@
-/** Heals faults. An undo that needs a quorum lets other changes continue, because one of them may restore the quorum. */
+/**
+ * Heals faults. An undo that needs a quorum lets other changes continue, because one of those changes may restore the
+ * quorum.
+ */
 import { err, ok, type Result } from '../../base/result.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
@@ -9,7 +12,7 @@ import type { FaultOptions } from './options.ts';
 
 /** Faults that are being healed. */
 interface Lifted {
-  /** The requested ids, including those of faults that were already healed. */
+  /** The requested ids, including the ids of faults that were already healed. */
   readonly known: readonly string[];
   readonly chosen: readonly ActiveFault[];
   readonly outcome: Outcome;
@@ -43,7 +46,7 @@ export class Healer {
     return ok({ text, faults });
   }
 
-  /** Undoes the chosen faults as far as that needs no cluster, and starts what they have ended. */
+  /** Undoes the chosen faults as far as undoing needs no cluster, and starts what the faults have ended. */
   async #liftChosen(ids: readonly string[] | 'all'): Promise<Result<Lifted, string>> {
     const ofAll = this.#active.all.map(({ facts }) => facts.id);
     const known =
@@ -55,7 +58,7 @@ export class Healer {
     }
     const chosen = known.flatMap((id) => this.#active.get(id) ?? []);
     for (const active of chosen) active.lifetime.abort();
-    // One that fails must not keep the others from being healed.
+    // A fault that fails must not keep the other faults from being healed.
     const outcomes = [
       await this.#undoAlone(chosen.filter(({ kind }) => !kind.needsQuorum)),
       // A member whose data cannot be put back stays down, because its fault is still active.
@@ -70,7 +73,7 @@ export class Healer {
     return firstFailure([first, await this.#undo(faults.filter(({ kind }) => !kind.healsFirst))]);
   }
 
-  /** Lifts faults, then undoes the steps of those that have some, and ends all that are undone. */
+  /** Lifts faults, then undoes the steps of the faults that have steps, and ends all faults that are undone. */
   async #undo(faults: readonly ActiveFault[]): Promise<Outcome> {
     const plans = faults.map(({ plan }) => plan);
     const lifted = await lift(plans, this.#active.plans, this.#options);
@@ -87,13 +90,13 @@ export class Healer {
 
   /** Heals an expired fault. */
   async healInTime(id: string): Promise<Outcome> {
-    await this.#active.queue.done; // it may still be about to begin, and fail
+    await this.#active.queue.done; // the fault may still be about to begin, and fail
     await this.#active.get(id)?.checked;
     const healed = this.#active.get(id) === null ? success : await this.heal([id]);
     return healed.ok ? success : healed;
   }
 
-  /** `target` is the name of a paused process, or what `pause` called it, such as `leader`. */
+  /** `target` is the name of a paused process, or what `pause` called the process, such as `leader`. */
   async resume(target: string): Promise<Result<FaultReply, string>> {
     // A pause that was requested earlier may not have begun yet.
     await this.#active.queue.done;
@@ -120,7 +123,8 @@ export class Healer {
   /** Heals everything except processes that are down. */
   async healAtEnd(): Promise<void> {
     const all = this.#active.all;
-    // A cluster that runs elsewhere outlives the run, so its faults are reported as healed only once they are.
+    // A cluster that runs elsewhere outlives the run, so the cluster's faults are reported as healed only once they are
+    // really undone.
     for (const active of all) {
       if (active.plan.isRemote) this.#active.healing(active);
       else this.#active.end(active);

@@ -20,7 +20,7 @@ import { type Begun, replyOf } from './reply.ts';
 const effectTimeoutMs = 3_000;
 /** The command of an armed fault waits for at most this share of `--for`, so that a test can use the rest for requests. */
 const armedWaitShare = 1 / 3;
-/** Poll intervals for an effect. They start short, because most faults show within milliseconds. */
+/** Poll intervals for an effect. The intervals start short, because most faults show within milliseconds. */
 const firstPollMs = 2;
 const earlyPollMs = 10;
 const earlyMs = 500;
@@ -29,7 +29,7 @@ const pollMs = 250;
 export class Injector {
   /** The `note` of any fault so far, or null. */
   note: string | null = null;
-  /** What has come of the faults that defer another, by their ids. */
+  /** What has come of the faults that defer another fault, by their ids. */
   readonly firings = new Map<string, Promise<Result<string, string>>>();
   readonly #options: FaultOptions;
   readonly #active: ActiveFaults;
@@ -107,7 +107,7 @@ export class Injector {
     return ok({ ...report, active, gaps, done });
   }
 
-  /** Marks a fault as effective when `poll` resolves, or heals it if it has hit only a stand-in. */
+  /** Marks a fault as effective when `poll` resolves, or heals the fault if the fault has hit only a stand-in. */
   async #observe(active: ActiveFault, poll: () => Promise<void>): Promise<Outcome> {
     const { standIns, outsideServers, processes } = this.#options;
     const { kind, plan, lifetime } = active;
@@ -135,7 +135,7 @@ export class Injector {
     return done.ok && !ended.ok ? ended : done;
   }
 
-  /** Executes the steps of a lasting fault, and rolls them back on failure. */
+  /** Executes the steps of a lasting fault, and rolls the steps back on failure. */
   async #proceed(active: ActiveFault): Promise<Outcome> {
     const trigger = active.kind.isArmed && this.#triggerOf(active);
     const begun = await this.#options.procedures.begin(active.plan, trigger);
@@ -164,7 +164,7 @@ export class Injector {
     };
   }
 
-  /** Injects the fault that an armed one sets off, if any. Resolves to its text. */
+  /** Injects the fault that an armed fault sets off, if any. Resolves to the injected fault's text. */
   async #fire(active: ActiveFault, caller: string): Promise<Result<string, string>> {
     const nested = nestedFault(active.plan.command, caller);
     let fault: FaultFacts | undefined;
@@ -185,7 +185,7 @@ export class Injector {
     return ok(fault?.text ?? '');
   }
 
-  /** Ends a fault together with the one that it has deferred, whose heal starts the process. */
+  /** Ends a fault together with the fault that it has deferred, whose heal starts the process. */
   #endWith(active: ActiveFault, successor: string): void {
     const end = () => {
       if (active.lifetime.signal.aborted) return;

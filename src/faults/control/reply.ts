@@ -4,14 +4,14 @@ import type { Applied, FaultReport, FaultTools } from '../model/tools.ts';
 import { formatMs } from '../model/words.ts';
 import type { ActiveFault } from './active-faults.ts';
 
-/** A fault that has begun. `done` resolves when its command can return. */
+/** A fault that has begun. `done` resolves when the fault's command can return. */
 export interface Begun extends FaultReport {
   readonly active: ActiveFault;
   readonly done: Promise<Applied>;
   readonly gaps: readonly string[];
 }
 
-/** `reports` are the results of their steps. */
+/** `reports` are the results of the faults' steps. */
 export function replyOf(faults: readonly Begun[], reports: readonly FaultReport[], tools: FaultTools): FaultReply {
   const described = faults.map(({ active }) => describe(active, tools));
   const hint = described.find((description) => description.hint !== null)?.hint ?? null;
@@ -40,7 +40,10 @@ function describe(active: ActiveFault, tools: FaultTools): { readonly line: stri
   return { line: `${id}: ${text} (${shown})`, hint };
 }
 
-/** Says that the time of a fault on a remote member was over before its effect showed. Null if it was not. */
+/**
+ * Says that the time of a fault on a remote member was over before the fault's effect showed. Null if the effect showed
+ * in time.
+ */
 function outlasted({ plan: { isRemote, command }, facts, lifetime }: ActiveFault): string | null {
   if (!isRemote || command.forMs === undefined || facts.effectiveMs !== null || !lifetime.signal.aborted) return null;
   return `the command and its effect took longer than \`for\` (${formatMs(command.forMs)}), which includes both: raise \`for\``;

@@ -1,6 +1,7 @@
 /**
  * Imitates a managed failover of PostgreSQL or Redis, after which the server's name still leads to the old primary. The
- * relay resets the open connections, and makes those that are opened before the heal read-only for as long as they live.
+ * relay resets the open connections, and makes the connections that are opened before the heal read-only for as long as
+ * they live.
  */
 import { err, ok } from '../../base/result.ts';
 import { composeLinks } from '../links/compose.ts';
@@ -90,7 +91,7 @@ export const stalePrimary: FaultKind<StalePrimaryCommand> = {
     aftermathOf(await relayOf(tools).freshCallsOn(links), whyUnreached(links, tools.links)),
 };
 
-/** Refuses the fault if it is known to have no effect, before it resets anything. */
+/** Refuses the fault if the fault is known to have no effect, before any connection is reset. */
 function admit({ links = [] }: Plan, tools: LinkTools, active: readonly Plan[]): Outcome {
   const taken = active.flatMap((other) => other.links ?? []).filter(({ isStale }) => isStale);
   const twice = links.find(({ from, to }) => hasLink(taken, { from, to }) || hasLink(taken, { from: to, to: from }));

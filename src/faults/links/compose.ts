@@ -4,10 +4,10 @@ import type { Plan } from '../model/kind.ts';
 import type { LinkRule } from '../model/link-backend.ts';
 
 /**
- * Returns the rules of all links on this machine. A link is cut if any fault cuts it, in the most severe of their modes. Delays add up, and a message must
- * escape every loss. The lowest limit on bytes wins.
- * Rules for only some types of messages stay separate. The order depends on nothing but the faults, so a rule always has
- * the same place.
+ * Returns the rules of all links on this machine. A link is cut if any fault cuts the link, in the most severe of the
+ * faults' modes. Delays add up, and a message must escape every loss. The lowest limit on bytes wins. Rules for only
+ * some types of messages stay separate. The order depends on nothing but the faults, so a rule always has the same
+ * place.
  */
 export function composeLinks(plans: readonly Pick<Plan, 'links' | 'isRemote'>[]): readonly LinkRule[] {
   const merged = new Map<string, LinkRule>();
@@ -31,7 +31,7 @@ function together(a: LinkRule, b: LinkRule): LinkRule {
     ...(b.cutAfterBytes !== undefined && { cutAfterBytes: Math.min(b.cutAfterBytes, a.cutAfterBytes ?? Infinity) }),
     delayMs: a.delayMs + b.delayMs,
     jitterMs: a.jitterMs + b.jitterMs,
-    // This is exact if only one of them loses messages.
+    // This is exact if only one of the two rules loses messages.
     loss: a.loss + b.loss - a.loss * b.loss,
   };
 }

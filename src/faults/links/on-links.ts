@@ -6,7 +6,9 @@ import { isAwake } from '../model/live-state.ts';
 import { firstFailure, type LinkTools, type Outcome, success } from '../model/tools.ts';
 import { composeLinks } from './compose.ts';
 
-/** Defines a fault on links. Its `plan` returns the rules, and everything else is the same for all such faults. */
+/**
+ * Defines a fault on links. The kind's `plan` returns the rules, and everything else is the same for all such faults.
+ */
 export function defineLinkFault<C extends Command>(
   kind: Verb<C> & Omit<Traits<C, LinkTools>, 'admit'> & Pick<Immediate<C, LinkTools>, 'whyUnseen'>,
 ): FaultKind<C> {
@@ -26,7 +28,10 @@ export function defineLinkFault<C extends Command>(
   };
 }
 
-/** Defines a fault on single connections or calls in the relay. It is refused while a connection bypasses the relay. */
+/**
+ * Defines a fault on single connections or calls in the relay. The fault is refused while a connection bypasses the
+ * relay.
+ */
 export function defineRelayFault<C extends Command>(
   kind: Verb<C> & Omit<Traits<C, LinkTools>, 'admit'> & Stepwise<C, LinkTools>,
 ): FaultKind<C> {
@@ -57,14 +62,17 @@ function hint({ links: rules = [] }: Plan, { links }: LinkTools): string | null 
   return whyUnreached(rules, links);
 }
 
-/** Returns why rules on these links are known to miss their traffic, or null. */
+/** Returns why rules on these links are known to miss the links' traffic, or null. */
 export function whyUnreached(chosen: readonly Link[], links: LinkBackend): string | null {
   const relayed = chosen.filter(({ isRelayed }) => isRelayed);
   if (relayed.length === 0) return null;
   return links.bypass?.(relayed) ?? links.whyUnused?.(relayed) ?? null;
 }
 
-/** Resolves to counters of what has been sent on these links, whether it has passed or not, and of releases of held messages. */
+/**
+ * Resolves to counters of what has been sent on these links, whether the traffic has passed or not, and of releases of
+ * held messages.
+ */
 export async function trafficOn(
   chosen: readonly Link[],
   links: Pick<LinkBackend, 'observed'>,
@@ -81,9 +89,9 @@ function setLinks(_: Plan, { links }: LinkTools, active: readonly Plan[]): Promi
 }
 
 /**
- * The effect shows when every link that can be probed has lost or delayed a message. One is enough if losses are rare
- * or nothing can be sent. Links of the relay cannot be probed, so one of them is enough as well, unless a connection
- * bypasses the relay.
+ * The effect shows when every link that can be probed has lost or delayed a message. One link is enough if losses are
+ * rare or nothing can be sent. Links of the relay cannot be probed, so one such link is enough as well, unless a
+ * connection bypasses the relay.
  */
 async function watch({ links: rules = [] }: Plan, { processes, links }: LinkTools): Promise<() => Promise<boolean>> {
   const hits = async () =>

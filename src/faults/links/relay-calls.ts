@@ -1,4 +1,6 @@
-/** The supervisor's handle on the calls in the relay: it arms faults, passes on their hits, and reads traces. */
+/**
+ * The supervisor's handle on the calls in the relay: the handle arms faults, passes on their hits, and reads traces.
+ */
 
 import type { Result } from '../../base/result.ts';
 import type { TlsFallback } from '../calls/tls-policies.ts';

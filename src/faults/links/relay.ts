@@ -1,4 +1,6 @@
-/** The supervisor's side of the relay (`--links`): how processes enter the proxy, and which servers they call. */
+/**
+ * The supervisor's side of the relay (`--links`): how processes enter the proxy, and which servers the processes call.
+ */
 
 import { isHidden } from '../../base/system/proc.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
@@ -101,7 +103,7 @@ export class Relay {
     await this.#proxy.ask('setServices', await Promise.all(local));
   }
 
-  /** Makes connections to these addresses of containers links to the process, also while it is down. */
+  /** Makes connections to these addresses of containers links to the process, also while the process is down. */
   publish(name: string, addresses: readonly Address[]): void {
     const key = JSON.stringify(addresses);
     if (this.#published.get(name) === key) return;
@@ -109,7 +111,7 @@ export class Relay {
     void this.#proxy.ask('publish', name, addresses);
   }
 
-  /** Says which connection on these links bypasses the relay now, and how to change that. Null if none does. */
+  /** Says which connection on these links bypasses the relay now, and the remedy. Null if none does. */
   bypass(links: readonly Link[], processes: readonly ProcessHandle[]): string | null {
     const [direct] = directLinks(links, processes, this.#services);
     const missed = this.missedAmong(endsOf(links));
@@ -117,7 +119,7 @@ export class Relay {
     return `${direct.from} and ${direct.to} have a connection that bypasses the relay: ${addressAdvice(this.#serviceOn([direct]))}`;
   }
 
-  /** Says of which of these processes the tap has ever missed a connection, and how to change that. Null if of none. */
+  /** Names one of these processes whose connection the tap has ever missed, and the remedy. Null if there is none. */
   missedAmong(names: readonly string[]): string | null {
     const caller = names.find((name) => this.#proxy.missedCallers.has(name));
     return caller === undefined ? null : `the tap has missed a connection of ${caller}: ${tapAdvice}`;
@@ -190,8 +192,8 @@ export class Relay {
   }
 
   /**
-   * Names the processes that have the relay's address for a service, but have never used it. They may read the real
-   * address from a file, and `bypass` finds only the connections that are open at the moment.
+   * Names the processes that have the relay's address for a service, but have never used that address. Such processes
+   * may read the real address from a file, and `bypass` finds only the connections that are open at the moment.
    */
   #unseenCallers(service: Service, links: readonly Link[]): readonly string[] {
     const { name } = service;
@@ -227,7 +229,7 @@ export class Relay {
           ...participant,
           relay: { servers: othersThan([participant.name], namesOf(processes)), used, called, isTapped: true },
         };
-      // A service with only a unix socket has no port in the relay. A fault on it says so.
+      // A service with only a unix socket has no port in the relay. A fault on the service says so.
       const services = participant.process && !participant.etcd ? namesOf(this.#services) : [];
       return {
         ...participant,

@@ -39,13 +39,16 @@ export function whyUnsupported({ caller, server, protocol }: CallFacts): string 
   return obstacleTexts[protocol](caller, server);
 }
 
-/** Returns why the last `stale-primary` has missed connections of this call, or null if it has missed none. */
+/** Returns why the last `stale-primary` has missed connections of this call, or null if the fault has missed none. */
 export function whyMissed(call: CallFacts): string | null {
   const obstacle = call.readOnly?.obstacle;
   return obstacle === undefined ? whyUnsupported(call) : obstacleTexts[obstacle](call.caller, call.server);
 }
 
-/** Sums up the last `stale-primary` on these calls. `whyUnreached` says why their traffic misses the relay, if it does. */
+/**
+ * Sums up the last `stale-primary` on these calls. `whyUnreached` says why the calls' traffic misses the relay, and is
+ * null otherwise.
+ */
 export function aftermathOf(calls: readonly CallFacts[], whyUnreached: string | null = null): Aftermath {
   const all = calls.flatMap(({ readOnly }) => readOnly ?? []);
   const connections = all.reduce((sum, facts) => sum + facts.connections, 0);

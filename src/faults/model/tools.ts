@@ -1,4 +1,4 @@
-/** What a fault can use while it is carried out. Names are those of processes. */
+/** What a fault can use while it is carried out. Names are process names. */
 
 import { ok, type Result } from '../../base/result.ts';
 import type { AdminClockRule, AdminStatus } from '../../etcd/admin-protocol.ts';
@@ -19,7 +19,7 @@ export type Outcome = Result<void, string>;
 
 export const success: Outcome = ok(undefined);
 
-/** Returns the first failure among these, or success. */
+/** Returns the first failure among these outcomes, or success. */
 export function firstFailure(outcomes: readonly Result<unknown, string>[]): Outcome {
   return outcomes.find((outcome) => !outcome.ok) ?? success;
 }
@@ -43,7 +43,7 @@ interface RelayBackend {
   silence(links: readonly Link[]): Promise<boolean>;
   /** Call this before a rule with `isStale` is set. `tlsCallers` keep their TLS. Fails if the relay has failed. */
   prepareStalePrimary(tlsCallers: readonly string[]): Promise<Outcome>;
-  /** Returns the calls between the ends of these links. Their facts lag by some milliseconds. */
+  /** Returns the calls between the ends of these links. The calls' facts lag by some milliseconds. */
   callsOn(links: readonly Link[]): readonly CallFacts[];
   /** The same without the lag. Never rejects. */
   freshCallsOn(links: readonly Link[]): Promise<readonly CallFacts[]>;
@@ -58,17 +58,17 @@ export function relayOf({ relay }: LinkTools): RelayBackend {
 
 /** How an armed fault reports its progress. */
 export interface Trigger {
-  /** It has hit a call of this process. Resolves when the fault that it sets off, if any, has taken effect. */
+  /** The fault has hit a call of this process. Resolves when the fault that it sets off, if any, has taken effect. */
   hit(caller: string): Promise<void>;
-  /** Its last effect is over. */
+  /** The fault's last effect is over. */
   spent(): Promise<void>;
-  /** Its call can no longer come. */
+  /** The fault's call can no longer come. */
   missed(reason: string): Promise<void>;
 }
 
-/** All tools. Only faults on etcd get them. */
+/** The full set of tools, which only faults on etcd get. */
 export interface FaultTools extends ProcessTools, LinkTools {
-  /** Only commands that require `bundled` may use it. */
+  /** Only commands that require `bundled` may use this backend. */
   readonly members: MemberBackend;
   /** Sets the release of a bundled member from its next start on. Returns the function that reverts the choice. */
   chooseRelease(name: string, release: ReleaseName): Result<() => void, string>;
@@ -78,7 +78,7 @@ export interface FaultTools extends ProcessTools, LinkTools {
   readonly remote?: {
     steps(plan: { readonly command: { readonly type: string }; readonly targets: readonly string[] }): Steps;
   };
-  /** Only plans with `isDeclared` use it. */
+  /** Only plans with `isDeclared` use this tool. */
   readonly declared?: DeclaredChanges;
   /** Returns a member's metrics page. Empty if the member does not respond. */
   metricsOf(endpoint: MemberEndpoint): Promise<string>;
@@ -92,13 +92,13 @@ export interface FaultTools extends ProcessTools, LinkTools {
   restoreMember(options: RestoreOptions): Promise<Result<void, RestoreProblem>>;
   /** Creates a new authority and certificates in memory. Null if the run has no generated certificates. */
   newCertificates(): NewCertificates | null;
-  /** Gives a member of a generated cluster new ports, which it uses from its next start on. */
+  /** Gives a member of a generated cluster new ports, which the member uses from its next start on. */
   giveNewAddress(name: string): Promise<Outcome>;
   /** Returns who leads the cluster of these members, or null. */
   leaderOf(names: readonly string[]): Promise<string | null>;
   /** Asks these members for their roles and terms now. A paused member keeps what it has reported last. */
   reports(names: readonly string[]): Promise<ReadonlyMap<string, Pick<MemberFacts, 'role' | 'term' | 'raftIndex'>>>;
-  /** Takes over links until it is called with null. Fails once the run is closing. */
+  /** Takes over links until this method is called with null. Fails once the run is closing. */
   steerLinks(links: SteeredLinks | null): Promise<Outcome>;
   /** Whether a `partition --only` is active and effective. */
   hasOnlyLinks(): boolean;
@@ -114,7 +114,7 @@ export interface DeclaredChanges {
   /** The members for which this run has started `remove`, and that are not back yet. */
   readonly absent: readonly string[];
   remove(member: string, signal: AbortSignal): Promise<Outcome>;
-  /** Removes the member once more, adds it, and starts it if it is down. */
+  /** Removes the member once more, adds it again, and starts its process if the process is down. */
   addAgain(member: string, signal: AbortSignal): Promise<Outcome>;
   /** Succeeds when the member leads. */
   moveLeader(member: string, signal: AbortSignal): Promise<Outcome>;
@@ -135,7 +135,7 @@ export interface SteeredLinks {
 
 export interface NewCertificates {
   readonly authority: FileText;
-  /** The certificates that it has signed, and their keys. */
+  /** The certificates that the authority has signed, and their keys. */
   readonly issued: readonly FileText[];
 }
 
@@ -161,7 +161,7 @@ export function failsCalls(rule: DiskRule | null): boolean {
   return rule !== null && (rule.error !== null || rule.isFull);
 }
 
-/** What applying a fault has revealed. `summary` and `doubt` become a part of its text. */
+/** What applying a fault has revealed. `summary` and `doubt` become a part of the fault's text. */
 export interface FaultReport extends Pick<FaultReply, 'doubt' | 'lostWrites' | 'isElected' | 'isUndeposed'> {
   readonly summary?: string;
 }
@@ -170,16 +170,16 @@ export type Applied = Outcome | Result<FaultReport, string>;
 
 /** How a power failure differs from losing all that is unsynced. */
 export interface PowerLoss {
-  /** A file that has replaced another without a sync ends up empty, as POSIX allows. */
+  /** A file that has replaced another file without a sync ends up empty, as POSIX allows. */
   readonly isStrict?: boolean | undefined;
   readonly keeps?: KeptPages | undefined;
 }
 
 export interface FileCalls {
-  /** Holds the chosen call and all later ones. Null releases them. */
+  /** Holds the chosen call and all later calls. Null releases the calls. */
   setAim(aim: FileAim | null): Promise<Outcome>;
   isHeld(): Promise<Result<boolean, string>>;
-  /** Resolves to the calls on data files that it has not returned before. */
+  /** Resolves to the calls on data files that this method has not returned before. */
   takeNew(): Promise<readonly FileCall[]>;
   /** Returns lines about the last power failure, held call or disk error, if any. */
   lastCut(): readonly string[];
@@ -190,7 +190,7 @@ export interface FileCalls {
 export interface Disk {
   /** Absent unless the process is traced. */
   readonly calls?: FileCalls;
-  /** Refuses a fault that could destroy data outside the state folder, unless it is forced. */
+  /** Refuses a fault that could destroy data outside the state folder, unless the fault is forced. */
   admitDamage(isForced: boolean): Outcome;
   /** Null makes the disk healthy. */
   setRule(rule: DiskRule | null): Promise<Outcome>;
@@ -202,37 +202,37 @@ export interface Disk {
 
 /** Faults that a bundled member carries out within itself. */
 export interface MemberBackend {
-  /** Returns what a bundled member reports about itself. Null if it is not bundled, or does not respond. */
+  /** Returns what a bundled member reports about itself. Null if the member is not bundled, or does not respond. */
   status(name: string): Promise<AdminStatus | null>;
-  /** Sets a member's disk fault. Null clears it. */
+  /** Sets a member's disk fault. Null clears the fault. */
   setDisk(name: string, rule: DiskRule | null): Promise<Outcome>;
-  /** Sets a member's clock fault. Null clears it. */
+  /** Sets a member's clock fault. Null clears the fault. */
   setClock(name: string, rule: AdminClockRule | null): Promise<Outcome>;
-  /** Rewrites the fault files that members read at startup, after they were lost. */
+  /** Rewrites the fault files that members read at startup, after the files were lost. */
   rewriteOrders(): void;
   /**
-   * Makes a member lose what it has not synced. It has to be killed then. Resolves to the number of bytes, or to null if
-   * the member has not responded in time, and may still do it.
+   * Makes a member lose what it has not synced. The member has to be killed then. Resolves to the number of bytes, or
+   * to null if the member has not responded in time, and may still lose the writes.
    */
   losePower(name: string): Promise<Result<number | null, string>>;
   /** Resolves to the number of syncs and writes that rules have hit in this run. Null if the member is unreachable. */
   syncsHit(name: string): Promise<number | null>;
 }
 
-/** The steps of one fault. An error that they throw counts as their failure. */
+/** The steps of one fault. An error that the steps throw counts as their failure. */
 export interface Steps {
   /** Succeeds when the effect has been observed. Ends soon after `signal` is aborted. Armed faults get a trigger. */
   begin(signal: AbortSignal, trigger?: Trigger): Promise<Applied>;
   /**
-   * Undoes what must not stay. Called after `begin` has ended, and again if it has failed. Nothing may be started once
-   * the run is closing, but the next run of the cluster must find everything in order.
+   * Undoes what must not stay. Called after `begin` has ended, and again if this method has failed. Nothing may be
+   * started once the run is closing, but the next run of the cluster must find everything in order.
    */
   end?(closing: Closing): Promise<Outcome>;
 }
 
 /** Tells whether the run is closing. */
 export interface Closing {
-  /** Aborted when it begins, which can happen at any time. */
+  /** Aborted when the closing begins, which can happen at any time. */
   readonly begun: AbortSignal;
   /** Aborted some seconds later. What is not undone by then is left to the next run. */
   readonly deadline: AbortSignal;

@@ -12,7 +12,7 @@ import { storedFunctionIn } from './sql/functions.ts';
 import { type Dialect, is, type Tokens, tokenize } from './sql/tokens.ts';
 import { inspectedBytesMax, UnreadableError } from './write-reader.ts';
 
-/** Takes the caller's chunks from the first one on, and returns whether a request in this chunk writes. */
+/** Takes the caller's chunks from the first chunk on, and returns whether a request in this chunk writes. */
 export type WriteDetector = (chunk: Buffer) => boolean;
 
 const writeVerbs = ['insert', 'update', 'delete', 'merge', 'replace', 'truncate', 'call', 'do'];
@@ -74,7 +74,10 @@ function hasWrite(sql: string, dialect: Dialect): boolean {
   });
 }
 
-/** Finds a write in a common table expression or behind one, and `for update`, which a standby refuses too. */
+/**
+ * Finds a write in a common table expression or behind such an expression, and `for update`, which a standby refuses
+ * too.
+ */
 function hasNestedWrite(tokens: Tokens): boolean {
   return tokens.some(
     (token, at) => is(token, 'insert', 'update', 'delete', 'merge') && is(tokens[at - 1], '(', ')', 'as', 'for', 'key'),

@@ -13,9 +13,9 @@ export interface FrameHandling {
 }
 
 /**
- * Decides about the frame that begins at `start`. It is called again with more bytes after `incomplete`, and otherwise
- * once for each frame. It bounds the memory: it must limit both the frames that it withholds, and how long it answers
- * `incomplete`.
+ * Decides about the frame that begins at `start`. The function is called again with more bytes after `incomplete`, and
+ * otherwise once for each frame. The function bounds the memory: it must limit both the frames that it withholds, and
+ * how long it answers `incomplete`.
  */
 export type HandleFrame = (bytes: Buffer, start: number) => FrameHandling | 'incomplete';
 

@@ -1,4 +1,4 @@
-/** Recognizes the protocol of a connection by its first bytes, wherever their chunks end. Pure. */
+/** Recognizes the protocol of a connection by its first bytes, wherever the chunks end. Pure. */
 import type { LinkProtocol } from '../../supervisor/observe/model.ts';
 import type { Direction } from '../model/link-backend.ts';
 import { noBytes } from './frame-rewriter.ts';
@@ -20,7 +20,10 @@ export class OpeningReader {
   #request: Buffer = noBytes;
   #greeting: Buffer = noBytes;
 
-  /** Returns null while the bytes so far fit several protocols. Stop calling this once it has returned an opening. */
+  /**
+   * Returns null while the bytes so far fit several protocols. Stop calling this method once it has returned an
+   * opening.
+   */
   read(direction: Direction, chunk: Buffer): Opening | null {
     if (direction === 'up') this.#request = extended(this.#request, chunk);
     else if (this.#request.length === 0) this.#greeting = extended(this.#greeting, chunk);
@@ -47,8 +50,8 @@ function openingAfter(greeting: Buffer, request: Buffer): Opening | null {
 }
 
 /**
- * Returns the protocol of a connection on which the caller sends first, or null if that takes more bytes. Only an array
- * counts as Redis, because an inline command such as `get a` is also a command of memcached.
+ * Returns the protocol of a connection on which the caller sends first, or null if the decision takes more bytes. Only
+ * an array counts as Redis, because an inline command such as `get a` is also a command of memcached.
  */
 export function protocolOfRequest(bytes: Buffer): LinkProtocol | null {
   const [first, second] = bytes;

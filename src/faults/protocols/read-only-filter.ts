@@ -1,7 +1,7 @@
-/** What the filters have in common that make one connection to a primary look like one to a standby. Pure. */
+/** What the filters have in common that make one connection to a primary look like a connection to a standby. Pure. */
 import type { ReadOnlyObstacle } from '../../supervisor/observe/model.ts';
 
-/** Each method takes a chunk, and returns the bytes that take its place. There may be none. */
+/** Each method takes a chunk, and returns the bytes that take the chunk's place. There may be none. */
 export interface ReadOnlyFilter {
   up(chunk: Buffer): Buffer;
   down(chunk: Buffer): Buffer;

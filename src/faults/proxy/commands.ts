@@ -12,7 +12,7 @@ import type { FabricMember } from './socks.ts';
 import type { LauncherFacts } from './tap/launchers.ts';
 
 export interface ProxyCommands {
-  /** Replaces the rules of all links, and resolves when they apply to new connections as well. */
+  /** Replaces the rules of all links, and resolves when the rules apply to new connections as well. */
   setRules(rules: readonly LinkRule[]): Promise<void>;
   probe(links: readonly Link[]): void;
   observed(): Promise<readonly LinkObservation[]>;
@@ -51,10 +51,13 @@ export interface ProxyCommands {
 export interface SupervisorCommands {
   connectionMissed(caller: string): void;
   warn(message: string): void;
-  /** The call is held until this resolves. */
+  /** The call is held until the promise resolves. */
   callHit(ruleId: number, caller: string): Promise<void>;
   callRuleSpent(ruleId: number): Promise<void>;
   updateCall(call: CallFacts): void;
-  /** Runs in the supervisor's thread, which knows a process from its start. In the proxy, it would stall traffic. */
+  /**
+   * Runs in the supervisor's thread, which knows a process from its start. In the proxy, the lookup would stall
+   * traffic.
+   */
   ownerOfSocket(inode: number, launchers: ReadonlyMap<number, string>): string | null;
 }

@@ -64,7 +64,7 @@ export class Connection {
   readonly #requests: RequestSniffer | null;
   /** Null unless the server is sending a stream of Raft messages. */
   #response: StreamResponse | null = null;
-  /** Null once it needs no more chunks. */
+  /** Null once the survey needs no more chunks. */
   #survey: ConnectionSurvey | null;
   readonly #stale: StaleConnection | null;
   #kind: ConnectionKind;
@@ -77,7 +77,9 @@ export class Connection {
   #hasCallerEnded = false;
   #isHalfOpen = false;
   #awaitsAnswer = false;
-  /** The server has refused the connection. The caller learns that only when its attempt could have arrived. */
+  /**
+   * The server has refused the connection. The caller learns of the refusal only when its attempt could have arrived.
+   */
   #isRefused = false;
 
   /** Both sockets must allow half-open connections. `server` may still be connecting. Call `apply` next. */
@@ -116,7 +118,7 @@ export class Connection {
     return this.#bytes;
   }
 
-  /** Whether one side has left behind a cut, so that the other does not know it yet. */
+  /** Whether one side has left behind a cut, so that the other side has not noticed yet. */
   get isAbandoned(): boolean {
     return this.#isSilent || this.#isHalfOpen || (this.#hasCallerEnded && this.#lanes.up.isHeld);
   }
@@ -130,7 +132,7 @@ export class Connection {
     return this.#isSilent ? silentRules : applicableRules(this.#kind, this.#options.rules());
   }
 
-  /** Which packets of its sockets the current rules drop. */
+  /** Which packets of the connection's sockets the current rules drop. */
   get gates(): readonly [caller: Gate, server: Gate] {
     const [caller, server] = this.#sockets;
     const rules = this.#rules;
@@ -142,9 +144,9 @@ export class Connection {
   }
 
   /**
-   * Call this before packets flow again. If one side has left unheard, the other must learn that from its own next
-   * packet, and not earlier. So the connection is reset now if `isUnheard` says that the reset will be lost. Otherwise
-   * it stays until the other side writes.
+   * Call this before packets flow again. If one side has left unheard, the other side must learn of the departure from
+   * its own next packet, and not earlier. So the connection is reset now if `isUnheard` says that the reset will be
+   * lost. Otherwise the connection stays until the other side writes.
    */
   settle(
     farEndOf: (socket: Socket, direction: Direction) => FarEnd,
@@ -190,7 +192,7 @@ export class Connection {
     else this.#pass('down', bytes, 1);
   }
 
-  /** From now on, nothing passes, whatever the rules of the link say. Its `gates` change. */
+  /** From now on, nothing passes, whatever the rules of the link say. The connection's `gates` change. */
   silence(): void {
     this.#isSilent = true;
     this.apply();
@@ -202,7 +204,7 @@ export class Connection {
     for (const socket of this.#sockets) resetSocket(socket);
   }
 
-  /** The close of `source` reaches `target` after its bytes, as a FIN or a reset. A cut delays it too. */
+  /** The close of `source` reaches `target` after its bytes, as a FIN or a reset. A cut delays the close too. */
   #newLane(direction: Direction, source: Socket, target: Socket): Lane {
     const lane = new Lane(source, target, this.#options.random, () =>
       this.#isBroken[direction] ? this.reset() : this.#passEnd(direction, source, target),
@@ -242,7 +244,7 @@ export class Connection {
     return lane;
   }
 
-  /** Takes the bytes that the caller has sent, or that it is to get. */
+  /** Takes the bytes that the caller has sent, or that the caller is to get. */
   #receive(direction: Direction, chunk: Buffer): void {
     if (chunk.length === 0) return;
     if (this.interceptor !== null) this.interceptor.push(direction, chunk);
@@ -316,8 +318,8 @@ export class Connection {
 
   #passEnd(direction: Direction, source: Socket, target: Socket): void {
     target.end();
-    // Members do not half-close. One that gives up on held messages tries again, so its old connections must not pile
-    // up.
+    // Members do not half-close. A member that gives up on held messages tries again, so its old connections must not
+    // pile up.
     const awaitsAnswer = direction === 'up' && !isCut(this.#kind, 'down', this.#rules);
     if (this.#requests === null || awaitsAnswer) return;
     this.#closeLanes();

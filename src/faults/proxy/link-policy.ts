@@ -1,10 +1,11 @@
 /**
- * Decides what the rules of a link do to a connection on it. Pure.
+ * Decides what the rules of a link do to a connection on that link. Pure.
  *
  * Raft messages do not always flow the way connections are opened (etcd server/etcdserver/api/rafthttp). A stream is a
- * GET whose response never ends: there the server sends them to the caller. A POST to /raft or /raft/snapshot brings
- * them from the caller to the server. The other lane of each only carries handshakes or acknowledgements. A connection
- * that is opaque, as under TLS or in the relay, has no such lanes, so each rule applies to all bytes of its direction.
+ * GET whose response never ends: there the server sends the messages to the caller. A POST to /raft or /raft/snapshot
+ * brings the messages from the caller to the server. The other lane of each connection only carries handshakes or
+ * acknowledgements. A connection that is opaque, as under TLS or in the relay, has no such lanes, so each rule applies
+ * to all bytes of its direction.
  */
 import { unreachable } from '../../base/assert.ts';
 import type { Direction, LinkRule } from '../model/link-backend.ts';
@@ -23,7 +24,7 @@ export interface ConnectionRules {
   readonly down: LinkRule;
 }
 
-/** Returns the rules without those that a `requester` limits to other connections. */
+/** Returns the rules without the rules that a `requester` limits to other connections. */
 export function applicableRules(kind: ConnectionKind, rules: ConnectionRules): ConnectionRules {
   const { from: caller, to: server } = rules.up;
   const requester = rules.up.requester ?? rules.down.requester;
@@ -83,7 +84,7 @@ export function isStale({ up, down }: ConnectionRules): boolean {
   return up.isStale === true || down.isStale === true;
 }
 
-/** Whether nothing at all moves between the two. */
+/** Whether nothing at all moves between the two ends. */
 function isSevered({ up, down }: ConnectionRules): boolean {
   return up.cut && down.cut;
 }

@@ -6,12 +6,15 @@ import { type Opening, OpeningReader } from '../protocols/opening.ts';
 
 export type SurveyFacts = Pick<CallFacts, 'protocol' | 'isEncrypted' | 'hasWritten'>;
 
-/** Reads a chunk of one connection. Returns false once it needs no further chunks, which keeps it off the hot path. */
+/**
+ * Reads a chunk of one connection. Returns false once the survey needs no further chunks, which keeps the survey off
+ * the hot path.
+ */
 export type ConnectionSurvey = (direction: Direction, chunk: Buffer) => boolean;
 
 export type WriteDetectors = (protocol: LinkProtocol) => WriteDetector | null;
 
-/** If a server has several protocols, as a database with a port for metrics does, the last of these is reported. */
+/** If a server has several protocols, as a database with a port for metrics does, the last in this list is reported. */
 const protocolOrder: readonly (LinkProtocol | undefined)[] = [
   undefined,
   'other',
@@ -34,7 +37,10 @@ export class LinkSurvey {
     return this.#facts;
   }
 
-  /** Without `detectors`, the survey ends with the opening. With them, it ends with the first write on the link. */
+  /**
+   * Without `detectors`, the survey ends with the opening. With `detectors`, the survey ends with the first write on
+   * the link.
+   */
   connect(detectors: WriteDetectors | null, onOpening: (opening: Opening) => void): ConnectionSurvey {
     const reader = new OpeningReader();
     /** The caller's chunks up to the opening, which takes only some bytes. */

@@ -1,7 +1,7 @@
 /**
- * The proxy for links: their rules, their counters, and the connections on them. Connections come in through
- * `socks.ts`, `own-ports.ts` or the tap. Each of these says who calls whom, so nothing here depends on how a connection
- * has arrived.
+ * The proxy for links: their rules, their counters, and the connections on the links. Connections come in through
+ * `socks.ts`, `own-ports.ts` or the tap. Each of these three says who calls whom, so nothing here depends on how a
+ * connection has arrived.
  */
 
 import type { Server, Socket } from 'node:net';
@@ -37,10 +37,10 @@ export interface Call {
 /** The options of every socket that the proxy carries. */
 export const socketOptions = { allowHalfOpen: true, noDelay: true } as const;
 
-/** The limit per caller and server. A further connection replaces the oldest abandoned one, or else is reset. */
+/** The limit per caller and server. A further connection replaces the oldest abandoned connection, or else is reset. */
 export const connectionsMax = 4_096;
 
-/** A cut waits this long at most for the responses to requests that have arrived while it was being prepared. */
+/** A cut waits this long at most for the responses to requests that have arrived while the cut was being prepared. */
 const lastAnswersMs = 200;
 
 interface Counter extends Link {
@@ -51,7 +51,7 @@ interface Counter extends Link {
 
 interface Route extends Call {
   readonly connections: Set<Connection>;
-  /** Every chunk needs these, so they are not looked up each time. */
+  /** Every chunk needs the rules, so they are not looked up each time. */
   rules: ConnectionRules;
   readonly counters: Readonly<Record<Direction, Counter>>;
   readonly survey: LinkSurvey;
@@ -64,7 +64,7 @@ export interface Dropping {
   readonly firewall: Firewall;
   /** Whether this process now ignores the packets of a mute socket. */
   ignoresMute(name: string): boolean;
-  /** Called if the packets of a new connection cannot be dropped. Its bytes are held all the same. */
+  /** Called if the packets of a new connection cannot be dropped. The connection's bytes are held all the same. */
   onFailed(message: string): void;
 }
 
@@ -95,10 +95,12 @@ export class LinkProxy {
   newStalePrimary: ((call: Call, onChange: () => void) => StalePrimary) | null = null;
   /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
   services: readonly Pick<Participant, 'name' | 'addresses'>[] = [];
-  /** The processes that have containers, with the addresses of those. The last one to publish comes first. */
+  /**
+   * The processes that have containers, with the addresses of the containers. The last process to publish comes first.
+   */
   published: LinkProxy['services'] = [];
 
-  /** `onCall` is invoked for each new call through the relay, and whenever its facts change. */
+  /** `onCall` is invoked for each new call through the relay, and whenever a call's facts change. */
   constructor(random: Random, onCall: (call: CallFacts) => void, max = connectionsMax) {
     this.#random = random;
     this.#onCall = onCall;
@@ -106,9 +108,9 @@ export class LinkProxy {
   }
 
   /**
-   * Call this before `setRules`. While the firewall is being set, the kernel still acknowledges requests. Their callers
-   * would wait for a response with nothing to retransmit, so TCP_USER_TIMEOUT would not fire, which is rare behind a
-   * real firewall. So callers are cut first, and those requests get their responses.
+   * Call this before `setRules`. While the firewall is being set, the kernel still acknowledges requests. The callers
+   * of those requests would wait for a response with nothing to retransmit, so TCP_USER_TIMEOUT would not fire, which
+   * is rare behind a real firewall. So callers are cut first, and those requests get their responses.
    */
   async prepareCuts(rules: readonly LinkRule[]): Promise<void> {
     const cut = rules.filter(drops).flatMap(({ from, to }) => this.#routes.get(keyOf(from, to)) ?? []);
@@ -123,7 +125,7 @@ export class LinkProxy {
     await pollUntil(() => !busy.some(({ awaitsAnswer }) => awaitsAnswer), { timeoutMs: lastAnswersMs });
   }
 
-  /** Replaces the rules of all links. They apply to open connections at once. Fails if the firewall does. */
+  /** Replaces the rules of all links. The rules apply to open connections at once. Fails if the firewall does. */
   setRules(rules: readonly LinkRule[]): Result<void, string> {
     this.#rules = new Map(rules.map((rule) => [keyOf(rule.from, rule.to), rule]));
     this.#settleHealed();
@@ -142,20 +144,20 @@ export class LinkProxy {
   }
 
   /**
-   * Registers a function that closes the ports at which new rules refuse connections. It runs before a heal lets packets
-   * through. Otherwise a handshake that has waited for a dead server could succeed, and end with a reset.
+   * Registers a function that closes the ports at which new rules refuse connections. The function runs before a heal
+   * lets packets through. Otherwise a handshake that has waited for a dead server could succeed, and end with a reset.
    */
   addPortCloser(closeRefusingPorts: () => void): void {
     this.#portClosers.push(closeRefusingPorts);
   }
 
-  /** Call this when a relay port starts listening. Across a cut that drops packets, it ignores handshakes. */
+  /** Call this when a relay port starts listening. Across a cut that drops packets, the port ignores handshakes. */
   guard(call: Call, listener: Server): void {
     this.#listeners.set(listener, call);
     if (this.dropsPackets(call)) this.#setNewGates([this.#gateOf(listener, call)]);
   }
 
-  /** Closes a port of the relay. Its connections stay. */
+  /** Closes a port of the relay. The port's connections stay. */
   closePort(listener: Server): void {
     this.#listeners.delete(listener);
     listener.close();
@@ -175,8 +177,8 @@ export class LinkProxy {
   }
 
   /**
-   * Whether the call has had a connection, or an attempt, since this Unix time. Under a rule that refuses connections it
-   * counts as attempted, because the kernel refuses them without telling us.
+   * Whether the call has had a connection, or an attempt, since this Unix time. Under a rule that refuses connections
+   * the call counts as attempted, because the kernel refuses the connections without telling us.
    */
   hasContactSince(call: Call, sinceMs: number): boolean {
     const key = keyOf(call.caller, call.server);
@@ -255,7 +257,10 @@ export class LinkProxy {
     this.#report(route);
   }
 
-  /** Silences the open connections between the ends of these links, whoever has opened them. Returns their number. */
+  /**
+   * Silences the open connections between the ends of these links, whoever has opened the connections. Returns how many
+   * there are.
+   */
   silence(links: readonly Link[]): number {
     const keys = new Set(links.flatMap(({ from, to }) => [keyOf(from, to), keyOf(to, from)]));
     const open = [...keys]
@@ -275,7 +280,7 @@ export class LinkProxy {
 
   /** See `LinkBackend.probe`. Nothing can be added under TLS, but members send their own heartbeat every 1.7 s. */
   probe(links: readonly Link[]): void {
-    // The receiver of Raft messages is the one that opens the stream.
+    // The receiver of Raft messages is the member that opens the stream.
     for (const { from, to } of links)
       for (const connection of this.#routes.get(keyOf(to, from))?.connections ?? []) connection.probe();
   }
@@ -311,12 +316,14 @@ export class LinkProxy {
     for (const { connections } of this.#routes.values()) for (const connection of connections) connection.reset();
   }
 
-  /** Begins a `stale-primary`, and resets the connections that it can make read-only when they are opened again. */
+  /**
+   * Begins a `stale-primary`, and resets the connections that the fault can make read-only when they are opened again.
+   */
   #failOver(route: Route): void {
     const stale = this.newStalePrimary?.(route, () => this.#report(route)) ?? null;
     route.stalePrimary = stale;
     if (stale === null) return;
-    // A connection that has sent nothing yet is taken for what the others on its link are.
+    // A connection that has sent nothing yet is taken for what the other connections on its link are.
     const mayBeDatabase = whyUnsupported(factsOf(route)) === null;
     for (const connection of route.connections) {
       const { opening, serverSocket, isAbandoned } = connection;
@@ -342,7 +349,9 @@ export class LinkProxy {
     if (set?.ok === false) this.dropping?.onFailed(set.error);
   }
 
-  /** Settles the connections on which packets are about to flow again. Their routes still have the old rules. */
+  /**
+   * Settles the connections on which packets are about to flow again. The connections' routes still have the old rules.
+   */
   #settleHealed(): void {
     const { dropping } = this;
     const healed = [...this.#routes.values()].filter((route) =>
@@ -400,7 +409,7 @@ function isInUse({ isOnFabric, connections }: Route): boolean {
 function farEnds(): (socket: Socket) => FarEnd {
   const portsOf = (sockets: ReturnType<typeof tcpSockets>) =>
     new Set(sockets.map(({ localPort, remotePort }) => `${localPort} ${remotePort}`));
-  // One reading can skip a socket while others come and go, so a socket is gone only if both miss it.
+  // One reading can skip a socket while others come and go, so a socket is gone only if both readings miss the socket.
   const [open, all] = [portsOf(tcpSockets('established')), portsOf(tcpSockets())];
   return ({ localPort, remotePort }) => {
     const ports = `${remotePort} ${localPort}`;

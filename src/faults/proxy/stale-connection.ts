@@ -1,4 +1,7 @@
-/** A connection that was opened under `stale-primary`. Chooses the filter for its protocol, which stays until it closes. */
+/**
+ * A connection that was opened under `stale-primary`. Chooses the filter for its protocol, which stays until the
+ * connection closes.
+ */
 import type { Socket } from 'node:net';
 import type { ReadOnlyObstacle } from '../../supervisor/observe/model.ts';
 import type { TlsPolicies, TlsReason } from '../calls/tls-policies.ts';
@@ -70,7 +73,7 @@ export class StaleConnection {
     const filter: ReadOnlyFilter = new StandbyFilter({
       ...listener,
       tls: this.#tls,
-      // The caller sends nothing until it has the response, so no bytes can overtake these.
+      // The caller sends nothing until it has the response, so no bytes can overtake these bytes.
       onSslRequest: (request, declines) =>
         void declines.then((isDeclined) => (isDeclined ? send('down', filter.down(sslRefusal)) : send('up', request))),
       onEncrypted() {

@@ -1,4 +1,7 @@
-/** One `stale-primary` between one caller and one server: which connections it resets, and what has come of it. */
+/**
+ * One `stale-primary` between one caller and one server: which connections the fault resets, and what has come of the
+ * fault.
+ */
 import type { Socket } from 'node:net';
 import type { ReadOnlyFacts, ReadOnlyObstacle } from '../../supervisor/observe/model.ts';
 import type { TlsPolicies } from '../calls/tls-policies.ts';
@@ -18,7 +21,7 @@ export class StalePrimary {
     this.#onChange = onChange;
   }
 
-  /** These go on changing after the heal, as long as a read-only connection is open. */
+  /** The facts go on changing after the heal, as long as a read-only connection is open. */
   get facts(): ReadOnlyFacts {
     return this.#facts;
   }
@@ -28,7 +31,7 @@ export class StalePrimary {
     return opening.protocol !== 'other' && this.#obstacleOf(opening, serverSocket) === null;
   }
 
-  /** Records why the fault misses a connection with this opening, if it does. */
+  /** Records why the fault misses a connection with this opening. Does nothing if there is no obstacle. */
   noteOpening(opening: Opening, serverSocket: Socket): void {
     const obstacle = this.#obstacleOf(opening, serverSocket);
     if (obstacle !== null) this.#noteObstacle(obstacle);

@@ -25,7 +25,7 @@ const callUpdateMs = 20;
 /** The calls that were sent just now, each with its newest facts. */
 const recentCalls = new Map<string, CallFacts>();
 
-/** Sends a change at once, and of those that follow within `callUpdateMs` only the last. */
+/** Sends a change at once, and of the changes that follow within `callUpdateMs` only the last. */
 function onCall(call: CallFacts): void {
   const key = `${call.caller}>${call.server}`;
   const isRecent = recentCalls.has(key);
@@ -74,7 +74,7 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     silence: (links) => proxy.silence(links),
     async prepareStalePrimary(tlsCallers) {
       const { StalePrimary } = await import('./stale-primary.ts');
-      // A link that is known to require TLS must not fail a second time to show that.
+      // A link that is known to require TLS must not fail a second time to show the requirement.
       const tls = proxy.recording?.tls ?? ownTls;
       tls.callers = tlsCallers;
       proxy.newStalePrimary = (call, onChange) => new StalePrimary(call, tls, onChange);

@@ -2,7 +2,7 @@
 import { FrameReader } from '../frame-reader.ts';
 
 export const headerBytes = 4;
-/** A packet of this size continues in the next one. */
+/** A packet of this size continues in the next packet. */
 export const fullPacketBytes = headerBytes + 0xff_ffff;
 /** The size of the packet with which a caller switches to TLS. */
 export const sslRequestBytes = 36;
@@ -33,7 +33,7 @@ export interface Packet {
   readonly bytes: number;
 }
 
-/** Returns a function that returns the packets of a chunk, without those that continue a full packet. */
+/** Returns a function that returns the packets of a chunk, without the packets that continue a full packet. */
 export function packetReader(headBytes: number): (chunk: Buffer) => readonly Packet[] {
   const frames = new FrameReader((bytes, start) =>
     bytes.length - start < headerBytes ? 'incomplete' : { bytes: headerBytes + bytes.readUIntLE(start, 3), headBytes },

@@ -15,7 +15,8 @@ export function isEncryptionRequest(bytes: Buffer): boolean {
 /** Whether the chunk begins with a StartupMessage of version 3, an SSLRequest, or a query. */
 export function isPostgres(chunk: Buffer): boolean {
   const start = chunk.toString('latin1', 0, 6);
-  // Kafka's Metadata request has the same 3. It goes on with a small number, where PostgreSQL has the name of a parameter.
+  // Kafka's Metadata request has the same 3. That request goes on with a small number, where PostgreSQL has the name of
+  // a parameter.
   const isStartup = start.slice(4) === '\0\x03' && chunk[8] !== 0;
   return (start.startsWith('\0\0') && (isStartup || start.slice(4) === '\x04\xd2')) || /^[PQ]\0\0/.test(start);
 }

@@ -3,7 +3,8 @@
  * names are replaced, so every literal and comment reaches the server as it is. Pure.
  *
  * A statement that a standby refuses becomes a `SET` of a parameter that does not exist. So the server itself fails at
- * that point, aborts the transaction and skips the rest of a pipeline. `refusalIn` finds the parameter in its error.
+ * that point, aborts the transaction and skips the rest of a pipeline. `refusalIn` finds the parameter in the server's
+ * error.
  */
 import { is, isName, type Token, type Tokens, tokenize } from '../sql/tokens.ts';
 
@@ -29,12 +30,12 @@ const refusals = {
 } as const satisfies Record<string, StandbyError>;
 type Refusal = keyof typeof refusals;
 
-/** The server's log shows this name. It must not have a dot, because anybody may set a parameter with a dot. */
+/** The server's log shows this name. The name must not have a dot, because anybody may set a parameter with a dot. */
 const refusingParameter = (refusal: string) => `clusterctl stale-primary refuses ${refusal}`;
 
 /** The parameter that keeps the session read-only. */
 export const readOnlyParameter = 'default_transaction_read_only';
-/** Turns that parameter's name into one that can be set without any effect. */
+/** Turns that parameter's name into a name that can be set without any effect. */
 const harmlessPrefix = 'clusterctl.';
 
 const standbySettings: ReadonlyMap<string, string> = new Map([
@@ -84,7 +85,7 @@ function refused(statement: Tokens, refusal: Refusal): readonly Edit[] {
   });
 }
 
-/** For a statement with transaction modes. The server applies them in their order. */
+/** For a statement with transaction modes. The server applies the modes in their order. */
 function transactionEdits(statement: Tokens): readonly Edit[] {
   const mode = statement.find((token, at) => is(token, 'serializable') || isReadWrite(statement, at));
   return mode === undefined ? [] : refused(statement, is(mode, 'write') ? 'read-write' : 'serializable');
@@ -94,7 +95,7 @@ function isReadWrite(statement: Tokens, at: number): boolean {
   return is(statement[at], 'write') && is(statement[at - 1], 'read');
 }
 
-/** A standby accepts a writable default for later transactions, and ignores it. */
+/** A standby accepts a writable default for later transactions, and ignores that default. */
 function setEdits(statement: Tokens): readonly Edit[] {
   const [subject, , value] = statement.slice(is(statement[1], 'session', 'local') ? 2 : 1);
   if (subject === undefined) return [];
@@ -136,7 +137,7 @@ interface Call {
   readonly following: Tokens;
 }
 
-/** Returns null unless a call begins with this name, and may be one of a function in pg_catalog. */
+/** Returns null unless a call begins with this name, and may be a call of a function in pg_catalog. */
 function builtInCallAt(statement: Tokens, at: number): Call | null {
   if (!isName(statement[at]) || !is(statement[at + 1], '(')) return null;
   const hasSchema = is(statement[at - 1], '.');

@@ -1,9 +1,9 @@
 /**
- * Makes one connection to a PostgreSQL primary behave like one to a hot standby. Pure.
+ * Makes one connection to a PostgreSQL primary behave like a connection to a hot standby. Pure.
  *
  * The StartupMessage gets `default_transaction_read_only=on`, so the server itself refuses writes, with the errors of a
- * standby. That is the session's default, which `RESET ALL` and `DISCARD ALL` return to, and it ends with the session.
- * The rest hides the differences between such a session and a standby: see `standby-sql.ts`.
+ * standby. That setting is the session's default, which `RESET ALL` and `DISCARD ALL` return to, and the setting ends
+ * with the session. The rest hides the differences between such a session and a standby: see `standby-sql.ts`.
  */
 import { type FrameHandling, FrameRewriter, noBytes, restOfConnection } from '../frame-rewriter.ts';
 import type { ReadOnlyFilter, ReadOnlyListener } from '../read-only-filter.ts';
@@ -14,7 +14,10 @@ import { readOnlyParameter, refusalIn, type StandbyError, standbySql } from './s
 
 export interface StandbyHooks extends ReadOnlyListener {
   readonly tls: Pick<OptionalTls, 'up' | 'down'>;
-  /** The SSLRequest was withheld. Send it on if `declines` resolves to false, and else pass `sslRefusal` to `down`. */
+  /**
+   * The SSLRequest was withheld. Send the request on if `declines` resolves to false, and else pass `sslRefusal` to
+   * `down`.
+   */
   onSslRequest(request: Buffer, declines: Promise<boolean>): void;
   /** The server has accepted a request for encryption, so the filter no longer changes anything. */
   onEncrypted(): void;
@@ -26,7 +29,7 @@ const startupBytesMax = 10_000;
 const responseBytesMax = 64 * 1024;
 /** From this version on, the server reports the parameter that makes the session read-only. */
 const firstReportingVersion = 14;
-/** In these client encodings, the second byte of a character can be that of a backslash. */
+/** In these client encodings, the second byte of a character can be the byte of a backslash. */
 const ambiguousEncoding = /^(?:SJIS|SHIFT_JIS_2004|BIG5|GBK|UHC|GB18030|JOHAB)$/;
 
 export class StandbyFilter implements ReadOnlyFilter {
@@ -79,7 +82,7 @@ export class StandbyFilter implements ReadOnlyFilter {
     // A CancelRequest has another version. The parameters end with an empty name.
     const isStartup = frame.readUInt16BE(4) === 3 && frame.subarray(-2).equals(Buffer.alloc(2));
     this.#state = isStartup ? 'login' : 'passing';
-    // Of two values for one parameter, the server takes the later one. It applies `options` before both.
+    // Of two values for one parameter, the server takes the later value. The server applies `options` before both.
     return isStartup
       ? messageOf('', `${frame.toString('latin1', 4, frame.length - 1)}${readOnlyParameter}\0on\0\0`)
       : frame;
@@ -138,8 +141,8 @@ export class StandbyFilter implements ReadOnlyFilter {
   }
 
   /**
-   * A connection pooler may drop the parameter. It also shares its sessions with other clients, so no statement may be
-   * changed then.
+   * A connection pooler may drop the parameter. A pooler also shares its sessions with other clients, so no statement
+   * may be changed then.
    */
   #endLogin(): void {
     const reported = this.#parameters.get(readOnlyParameter);
@@ -159,7 +162,8 @@ export class StandbyFilter implements ReadOnlyFilter {
     );
     const [code = '', message = '', routine = ''] = ['C', 'M', 'R'].map((type) => fields.get(type));
     if (this.#state === 'login' && message.includes(readOnlyParameter)) this.#hooks.onObstacle('parameter-not-taken');
-    // The message of a `RAISE` with the same code may contain data. That of these routines names only the command.
+    // The message of a `RAISE` with the same code may contain data. The message of these routines names only the
+    // command.
     if (code === '25006' && routine.startsWith('PreventCommand')) this.#noteError({ code, message });
 
     // The parameter does not exist, or has too many values.

@@ -1,6 +1,9 @@
 /** The commands that a replica of Redis refuses. Names are in lower case. Pure. */
 
-/** What `ACL CAT write` lists in Redis 7.0 and 8.8, and in Valkey 9.1. A test compares it with the installed servers. */
+/**
+ * What `ACL CAT write` lists in Redis 7.0 and 8.8, and in Valkey 9.1. A test compares this list with the installed
+ * servers.
+ */
 const writeCommands = `append ardel ardelrange arinsert armset arring arseek arset bitfield bitop blmove blmpop blpop
   brpop brpoplpush bzmpop bzpopmax bzpopmin cluster|flushslot copy decr decrby del delex delifeq expire expireat flushall
   flushdb function|delete function|flush function|load function|restore geoadd georadius georadiusbymember
@@ -22,7 +25,10 @@ const refused: ReadonlySet<string> = new Set([
   ...jsonCommands.split(/\s+/).map((name) => `json.${name}`),
 ]);
 
-/** A replica runs these until their first write. From Redis 7 on, so does a primary if their name ends with `_ro`. */
+/**
+ * A replica runs these commands until their first write. From Redis 7 on, so does a primary if the command's name ends
+ * with `_ro`.
+ */
 export const scriptCommands: ReadonlySet<string> = new Set(['eval', 'evalsha', 'fcall']);
 
 /** `subcommand` is the first argument. */

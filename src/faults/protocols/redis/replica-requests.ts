@@ -5,13 +5,13 @@ import { isRefusedByReplica, scriptCommands } from './replica-commands.ts';
 import { isRoleQuestion, type RoleQuestion } from './replica-roles.ts';
 import { bulkString } from './resp.ts';
 
-/** A marker is this, followed by `write`, a `RoleQuestion`, or the number of a transaction. */
+/** A marker is this prefix, followed by `write`, a `RoleQuestion`, or the number of a transaction. */
 export const markerPrefix = 'clusterctl-stale-primary-';
 
 /** The questions in a transaction, by their position. `MULTI` has position 0. */
 export type Questions = ReadonlyMap<number, RoleQuestion>;
 
-/** The start of a request: its name, and those of its first arguments that are short enough to be keywords. */
+/** The start of a request: its name, and its first arguments that are short enough to be keywords. */
 interface Head {
   /** In lower case. */
   readonly words: readonly string[];
@@ -107,7 +107,10 @@ export class ReplicaRequests {
     return { bytes, rewrite: newName === null ? undefined : () => Buffer.from(renamed(newName), 'latin1') };
   }
 
-  /** A marker would fail a transaction. So one precedes every `MULTI`, and the questions after it are counted from there. */
+  /**
+   * A marker would fail a transaction. So a marker precedes every `MULTI`, and the questions after the `MULTI` are
+   * counted from there.
+   */
   #markerBefore(name: string): string | null {
     const transaction = this.#transaction;
     if (transaction === null) {
@@ -127,7 +130,10 @@ export class ReplicaRequests {
   }
 }
 
-/** Returns the name with which a primary treats the command as a replica would, or null if its own name does that. */
+/**
+ * Returns the name with which a primary treats the command as a replica would, or null if the command's own name has
+ * that effect.
+ */
 function nameOnPrimary(name: string, subcommand: string): string | null {
   if (isRefusedByReplica(name, subcommand)) return `${markerPrefix}write`;
   return scriptCommands.has(name) ? `${name}_ro` : null;

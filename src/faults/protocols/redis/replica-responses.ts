@@ -1,6 +1,6 @@
 /**
- * The responses of `replica.ts`: replaces the errors of markers and scripts, and the answers about the role. It reads one
- * element at a time, such as a string or the header of an array, so large values are never held. Pure.
+ * The responses of `replica.ts`: replaces the errors of markers and scripts, and the answers about the role. This file
+ * reads one element at a time, such as a string or the header of an array, so large values are never held. Pure.
  */
 import type { Address } from '../../../supervisor/participant.ts';
 import { type FrameHandling, noBytes, restOfConnection } from '../frame-rewriter.ts';
@@ -17,9 +17,9 @@ interface Element {
   /** The rest of the first line, which may be truncated. */
   readonly line: string;
   readonly bytes: number;
-  /** How many values follow as its items. */
+  /** How many values follow as the element's items. */
   readonly items: number;
-  /** Whether its line goes on after `bytes`. */
+  /** Whether the element's line goes on after `bytes`. */
   readonly isTruncated: boolean;
 }
 
@@ -45,7 +45,10 @@ const markerError = new RegExp(`^ERR unknown command \\W${markerPrefix}(\\w+)`, 
 const scriptError =
   /^ERR (?:Write commands are not allowed from read-only scripts\.?|Can not execute a script with write flag using \*_ro command\.|unknown command \Weval(?:sha)?_ro\W.*)/;
 
-/** Only the start of a longer line is read. The error of a marker is shorter, because the server truncates its arguments. */
+/**
+ * Only the start of a longer line is read. The error of a marker is shorter, because the server truncates the quoted
+ * arguments.
+ */
 export const lineBytesMax = 1_024;
 
 export class ReplicaResponses {
@@ -105,7 +108,7 @@ export class ReplicaResponses {
     this.#transaction = isRoleQuestion(marker) ? null : { id: Number(marker), position: -1 };
   }
 
-  /** Keeps track of where values begin and end, and begins an answer if the element is the start of one. */
+  /** Keeps track of where values begin and end, and begins an answer if the element is the start of an answer. */
   #follow(element: Element): void {
     const { type, items } = element;
     // A push answers no request, and an attribute annotates the next value.
@@ -136,7 +139,7 @@ export class ReplicaResponses {
     if (type === '+' && line === (isMulti ? 'OK' : 'QUEUED')) return;
     this.#transaction = null;
     const questions = this.#takeQuestionsOf(transaction.id);
-    // Any other response than that of a successful `EXEC` has no answers.
+    // Any other response than the response to a successful `EXEC` has no answers.
     if (type !== '*' || items !== transaction.position - 1 || questions === undefined) return;
     this.#queuedQuestions = new Map([...questions].map(([position, question]) => [items - position + 1, question]));
   }

@@ -1,4 +1,4 @@
-/** Turns a primary's answers about its role into those of a replica, in RESP2 and RESP3. Pure. */
+/** Turns a primary's answers about its role into the answers of a replica, in RESP2 and RESP3. Pure. */
 import type { Address } from '../../../supervisor/participant.ts';
 import { bulkString } from './resp.ts';
 

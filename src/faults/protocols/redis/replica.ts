@@ -1,12 +1,14 @@
 /**
- * Makes one connection to a Redis primary behave like one to a read-only replica. Pure.
+ * Makes one connection to a Redis primary behave like a connection to a read-only replica. Pure.
  *
  * Redis has no read-only sessions. So the filter gives each write the name of a command that does not exist: a
- * *marker*. The server refuses it in its turn, and fails an open transaction, as a replica would. The error quotes the
- * marker, and is replaced. No stored value can be mistaken for it, because values are never sent as errors.
+ * *marker*. The server refuses the marker in its turn, and fails an open transaction, as a replica would. The error
+ * quotes the marker, and is replaced. No stored value can be mistaken for that error, because values are never sent as
+ * errors.
  *
- * A further marker precedes each question about the role, and its error is dropped: the next response is the answer.
- * Counting responses instead would go wrong with subscriptions, `MONITOR` and `CLIENT REPLY`, and then change a value.
+ * A further marker precedes each question about the role, and the marker's error is dropped: the next response is the
+ * answer. Counting responses instead would go wrong with subscriptions, `MONITOR` and `CLIENT REPLY`, and then change a
+ * value.
  */
 import type { Address } from '../../../supervisor/participant.ts';
 import { FrameRewriter } from '../frame-rewriter.ts';

@@ -1,4 +1,4 @@
-/** Splits SQL into statements and tokens. It accepts any text, including a truncated one. Pure. */
+/** Splits SQL into statements and tokens. Accepts any text, including truncated text. Pure. */
 
 /** `mysql-verbatim` is MySQL in the mode NO_BACKSLASH_ESCAPES. */
 export type Dialect = 'postgres' | 'mysql' | 'mysql-verbatim';
@@ -7,7 +7,7 @@ export interface Token {
   readonly type: 'word' | 'quoted' | 'literal' | 'parameter' | 'symbol';
   /** A word is in lower case, a quoted name has no quotes, and a parameter is its index from 0. */
   readonly text: string;
-  /** The number of enclosing parentheses and brackets. Those of a pair are outside of it. */
+  /** The number of enclosing parentheses and brackets. A pair does not enclose its own two tokens. */
   readonly depth: number;
   /** Where the token begins and ends in the SQL, with its quotes. */
   readonly start: number;
@@ -18,7 +18,7 @@ export type Tokens = readonly Token[];
 
 const verbatim = (quote: string) => `(?:${quote}[^${quote}]*${quote}?)+`;
 const escaped = (quote: string) => String.raw`(?:${quote}[^${quote}\\]*(?:\\.[^${quote}\\]*)*${quote}?)+`;
-/** In PostgreSQL, a string goes on in the next one if a line break is between them, and keeps its escapes. */
+/** In PostgreSQL, a string goes on in the next string if a line break is between them, and keeps its escapes. */
 const continuation = String.raw`[ \t\f]*(?:--[^\n\r]*)?[\n\r](?:[ \t\f\n\r]|--[^\n\r]*[\n\r])*`;
 
 function lexer(parts: Readonly<Record<'comment' | 'literal' | 'quoted' | 'parameter', string>>): RegExp {
