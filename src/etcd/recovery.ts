@@ -6,7 +6,7 @@ export const recoveries = ['etcd', 'fast'] as const;
 export type Recovery = (typeof recoveries)[number];
 export const defaultRecovery = 'fast';
 
-/** Passes the setting to a member. Real etcd ignores it. */
+/** Passes the setting to a member. Real etcd ignores the variable. */
 export const recoveryVariable = 'CLUSTERCTL_RECOVERY';
 
 export const recoveryExpected = `expected ${recoveries.join(' or ')}`;
@@ -27,30 +27,38 @@ export function recoveryIn(environment: EnvironmentVariables): Result<Recovery |
 }
 
 /**
- * Every way in which the member recovers from a fault sooner than etcd. `recovery: etcd` turns them all off. They
- * affect only timing and availability: no safety rule may depend on one. See docs/reference/recovery.md.
+ * Every way in which the member recovers from a fault sooner than etcd. `recovery: etcd` turns all these shortcuts off.
+ * The shortcuts affect only timing and availability: no safety rule may depend on a shortcut. See
+ * docs/reference/recovery.md.
  */
 export interface Shortcuts {
   /** Campaigns when the leader's process ends or its log stalls. etcd waits for the election timer. */
   readonly campaignsEarly: boolean;
-  /** Queues proposals while the leader is unreachable or transfers its leadership. etcd loses or refuses them. */
+  /**
+   * Queues proposals while the leader is unreachable or transfers its leadership. etcd loses or refuses such proposals.
+   */
   readonly keepsProposals: boolean;
   /**
-   * Drops a forwarded proposal that a link fault has held until its client gave up, or whose receiver knows no leader.
-   * etcd delivers both late.
+   * Drops a forwarded proposal that a link fault has held until the proposal's client gave up, or whose receiver knows
+   * no leader. etcd delivers both late.
    */
   readonly dropsLateProposals: boolean;
   /** Counts a peer behind a silent cut as disconnected. etcd notices only connections that break. */
   readonly noticesCuts: boolean;
   /** Keeps ticking and sending during a WAL sync. In etcd, the sync blocks the loop around Raft. */
   readonly runsDuringSyncs: boolean;
-  /** Applies entries and serves reads and renewals during a database commit. In etcd, the commit holds their locks. */
+  /**
+   * Applies entries and serves reads and renewals during a database commit. In etcd, the commit holds the locks that
+   * all three need.
+   */
   readonly runsDuringCommits: boolean;
   /** Renews a known lease before committed entries are applied. etcd does so only with FastLeaseKeepAlive. */
   readonly renewsBeforeApplying: boolean;
-  /** Sends a pending lease request to a new leader at once. etcd waits for the old one, and polls for a new one. */
+  /**
+   * Sends a pending lease request to a new leader at once. etcd waits for the old leader, and polls for a new leader.
+   */
   readonly redirectsLeaseRequests: boolean;
-  /** Ends streams and lock requests at once after SIGTERM. etcd waits for them until the request timeout. */
+  /** Ends streams and lock requests at once after SIGTERM. etcd waits for those requests until the request timeout. */
   readonly stopsEarly: boolean;
 }
 
