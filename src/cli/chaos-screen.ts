@@ -29,7 +29,7 @@ export class ChaosScreen {
   #startMs = 0;
   #status = '';
 
-  /** A quiet one shows nothing but warnings, because standard output is for programs. */
+  /** A quiet screen shows nothing but warnings, because standard output is for programs. */
   constructor(colour: ColourChoice, isQuiet: boolean) {
     this.#isQuiet = isQuiet;
     this.#hasColour = wantsColour(colour);
@@ -83,7 +83,7 @@ export class ChaosScreen {
     this.#printCause(result);
   }
 
-  /** Ends several runs with the cause of this one, which later ones have pushed off the screen. */
+  /** Ends several runs with the cause of this run, which later runs have pushed off the screen. */
   recall(result: Redacted<ScenarioResult>): void {
     const { file, seed, outcome } = result;
     this.#printStory(result);
@@ -116,7 +116,10 @@ export class ChaosScreen {
     for (const text of notes) this.#print(`    ${oneLine(text)}`);
   }
 
-  /** Shows what concerns the stack, and not a step, only once, because `--repeat` and further scenarios would repeat it. */
+  /**
+   * Shows what concerns the stack, and not a step, only once, because `--repeat` and further scenarios would repeat the
+   * notice.
+   */
   report(notice: Redacted<Notice>): void {
     if (isQualifier(notice) && (rowOf(notice.code).isOfStack || notice.place === null)) {
       if (this.#stackWarnings.has(noticeText(notice))) return;

@@ -26,15 +26,17 @@ export interface Flag<T> extends GoFlag<T> {
   readonly value: Kind;
   /** The value's placeholder in the help, such as TIME. */
   readonly valueName?: string;
-  /** Its heading in the help. Common flags have none, and come first. */
+  /** The flag's heading in the help. Common flags have no heading, and come first. */
   readonly group?: (typeof flagGroups)[number];
   /** Other spellings, without dashes. */
   readonly aliases?: readonly string[];
-  /** Aliases only in commands that declare this flag. They win there, as `-f` for `--follow` over `--procfile`. */
+  /**
+   * Aliases only in commands that declare this flag. These aliases win there, as `-f` for `--follow` over `--procfile`.
+   */
   readonly localAliases?: readonly string[];
-  /** The spelling in help and completion, if not the name. It may include a value, as in `fsync=false`. */
+  /** The spelling in help and completion, if not the name. The spelling may include a value, as in `fsync=false`. */
   readonly spelling?: string;
-  /** True if the flag works, but help and completion leave it out. */
+  /** True if the flag works, but help and completion leave the flag out. */
   readonly isUnlisted?: boolean;
   /** True if `parse` gets the value so far, and not the default. */
   readonly isRepeatable?: boolean;
@@ -43,7 +45,7 @@ export interface Flag<T> extends GoFlag<T> {
 /** Flags, keyed by their long names. */
 export type Flags = Readonly<Record<string, Flag<unknown>>>;
 
-/** The Procfile and port of a settings file. They change the default, whereas the same flags select a run. */
+/** The Procfile and port of a settings file. These settings change the default, whereas the same flags select a run. */
 export interface FileDefaults {
   readonly procfile?: string;
   readonly 'rpc-port'?: number;
@@ -54,7 +56,9 @@ export type Values<F extends Flags> = FlagValues<F> & { readonly fileDefaults: F
 
 const durationMaxMs = 24 * 60 * 60 * 1000;
 
-/** Returns the values of these flags: those that are `given`, keyed by name, and the defaults of the others. */
+/**
+ * Returns the values of these flags: the values that are `given`, keyed by name, and the defaults of the other flags.
+ */
 export function valuesOf<F extends Flags>(
   flags: F,
   given: ReadonlyMap<string, unknown>,
@@ -95,7 +99,7 @@ function withFields<F extends Flags>(flags: F, fields: Partial<Flag<unknown>>): 
   };
 }
 
-/** Returns the same flag with null as its default, for code that must know whether it was given. */
+/** Returns the same flag with null as its default, for code that must know whether the flag was given. */
 export function optional<T>(flag: Flag<T>): Flag<T | null> {
   return { ...flag, default: null, parse: (text) => flag.parse(text, flag.default) };
 }
@@ -128,7 +132,7 @@ export function switchFlag(summary: string, initial = false): Flag<boolean> {
   return { summary, value: anything, default: initial, standsAlone: true, parse };
 }
 
-/** A flag that takes one of these values. The first is the default. */
+/** A flag that takes one of these values. The first value is the default. */
 export function choiceFlag<const T extends readonly [string, ...string[]]>(
   summary: string,
   ...allowed: T
@@ -154,7 +158,7 @@ export function numberFlag(
   return { ...flag, valueName: 'N' };
 }
 
-/** A duration in milliseconds. It is written as in Go, or in seconds as in foreman. */
+/** A duration in milliseconds. The duration is written as in Go, or in seconds as in foreman. */
 export function durationFlag(summary: string): Flag<number | null> {
   const flag = valueFlag(summary, (text) => {
     const ms = durationMs(/^\d+(?:\.\d+)?$/.test(text) ? `${text}s` : text);
@@ -164,7 +168,10 @@ export function durationFlag(summary: string): Flag<number | null> {
   return { ...flag, valueName: 'TIME' };
 }
 
-/** Parses a Go duration, or one with weeks and days such as `1d12h`, into milliseconds. Null if it is invalid. */
+/**
+ * Parses a Go duration, or a duration with weeks and days such as `1d12h`, into milliseconds. Null if the text is
+ * invalid.
+ */
 export function durationMs(text: string): number | null {
   const inHours = text.replace(
     /(?<![\d.])(\d+(?:\.\d+)?)([dw])/g,

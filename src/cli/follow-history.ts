@@ -7,8 +7,9 @@ import { type HistoryLine, type LineValues, MergedHistory, showLines, wantedLine
 export const linesBefore = 10;
 
 /**
- * Prints the last lines of the run, and resolves to a function that prints what has come since its last call. Without names, that is what
- * any process prints, including those that are started later. `print` also gets the names of all processes that have been shown.
+ * Prints the last lines of the run, and resolves to a function that prints what has come since its last call. Without
+ * names, the function prints what any process prints, including processes that are started later. `print` also gets the
+ * names of all processes that have been shown.
  */
 export async function followHistory(
   folder: string,

@@ -7,7 +7,7 @@ import { ask } from './ask.ts';
 import type { ExploreScreen } from './explore-screen.ts';
 
 export class HostConsent {
-  /** The hosts of `testHosts`, and those that have been named. */
+  /** The hosts of `testHosts`, and the hosts that have been named. */
   readonly known: string[];
   readonly #screen: ExploreScreen;
   readonly #interrupted: AbortSignal;

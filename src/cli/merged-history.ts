@@ -1,4 +1,4 @@
-/** Merges the log histories of several processes in order of time, and prints them. */
+/** Merges the log histories of several processes in order of time, and prints the lines. */
 
 import { displayWidth } from '../base/display-width.ts';
 import { qualifier } from '../base/qualifier.ts';
@@ -29,7 +29,7 @@ export interface HistoryLine {
   readonly stream: HistoryStream;
   /** The line with its newline. */
   readonly bytes: Buffer;
-  /** The process has not printed that newline yet. The whole line follows when it has. */
+  /** The process has not printed that newline yet. The whole line follows when the process has printed the newline. */
   readonly isUnfinished?: true;
 }
 
@@ -37,7 +37,9 @@ export class MergedHistory {
   readonly #folder: string;
   readonly #readers = new Map<string, HistoryReader>();
   #hasBegun = false;
-  /** The unfinished lines that have been yielded, as the time at which each last changed, keyed by stream and name. */
+  /**
+   * The unfinished lines that have been yielded, as the time at which each line last changed, keyed by stream and name.
+   */
   readonly #unfinished = new Map<string, number>();
 
   constructor(folder: string) {
@@ -61,8 +63,8 @@ export class MergedHistory {
   }
 
   /**
-   * Yields the new lines of all processes, a piece at a time, and then the unfinished ones. The first call yields everything that is kept.
-   * Later calls leave out unfinished lines that still grow, such as progress bars.
+   * Yields the new lines of all processes, a piece at a time, and then the unfinished lines. The first call yields
+   * everything that is kept. Later calls leave out unfinished lines that still grow, such as progress bars.
    */
   *lines(): Generator<HistoryLine, void> {
     const untilMs = this.#hasBegun ? Date.now() - restsAfterMs : Number.POSITIVE_INFINITY;
@@ -102,7 +104,7 @@ interface Head {
   record: HistoryRecord;
   /** The number of the record, counted from 0. */
   at: number;
-  /** The order of the record, before the steps of the clock that follow it. */
+  /** The order of the record, before the steps of the clock that follow the record. */
   reachedMs: number;
   readonly steps: ClockSteps;
   orderMs: number;
@@ -127,7 +129,10 @@ function advance(head: Head): boolean {
   return true;
 }
 
-/** Prints the last `count` lines, or all if it is null. Holds at most twice as many, or a batch, at a time, and waits for slow readers. */
+/**
+ * Prints the last `count` lines, or all if `count` is null. Holds at most twice as many, or a batch, at a time, and
+ * waits for slow readers.
+ */
 export async function showLines(
   lines: Iterable<HistoryLine>,
   wanted: (line: HistoryLine) => boolean,

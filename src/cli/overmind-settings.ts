@@ -1,4 +1,4 @@
-/** Turns the OVERMIND_ variables, with which overmind's users set its flags, into ours. Pure. */
+/** Turns the OVERMIND_ variables, with which overmind's users set its flags, into clusterctl's flags. Pure. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { type Problem, severityOf } from '../base/files/problem.ts';
 import { parseGoBool } from '../base/go/number.ts';
@@ -19,17 +19,17 @@ const meanings: ReadonlyMap<string, Meaning> = new Map<string, Meaning>([
   ['OVERMIND_TIMEOUT', { flag: 'grace' }],
   ['OVERMIND_SHOW_TIMESTAMPS', { flag: 'timestamps' }],
   ['OVERMIND_NO_PORT', { flag: 'set-ports', translate: negated }],
-  // Entries that it does not name run once.
+  // Entries that the variable does not name run once.
   [
     'OVERMIND_FORMATION',
     { flag: 'formation', translate: (value) => (/\ball=/.test(value) ? value : `all=1,${value}`) },
   ],
 ]);
 
-/** These choose the env files, and have been obeyed already. */
+/** These variables choose the env files, and have been obeyed already. */
 const ofFiles = ['OVERMIND_ENV', 'OVERMIND_SKIP_ENV'];
 
-/** Returns what the variables of the env files set, and those of the environment that no file replaces. */
+/** Returns what the variables of the env files set, and the variables of the environment that no file replaces. */
 export function overmindSettings(variables: readonly Variable[], environment: EnvironmentVariables): SettingsFile {
   const inherited = Object.entries(environment).map(([key, value = '']) => ({
     key,

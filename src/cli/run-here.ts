@@ -33,7 +33,7 @@ import { listenForSignals } from './signals.ts';
 export interface RunHere {
   readonly options: RunOptions;
   readonly flags: Values<typeof screenFlags>;
-  /** Null if the run has no other purpose. It then ends by itself, or when it is told to. */
+  /** Null if the run has no other purpose. The run then ends by itself, or when it is told to. */
   readonly task: RunTask | null;
   /** Gets the errors and warnings of the run. */
   readonly report: Report;
@@ -81,7 +81,7 @@ export async function runHere({ options, flags, task, report, screenFor }: RunHe
       isInterrupted = true;
       stopReading();
       if (isOver) giveUp();
-      // SIGHUP is not forwarded, because servers ignore it or reload.
+      // SIGHUP is not forwarded, because servers ignore that signal or reload.
       if (task?.interrupt(signal) !== true) run.stop(signal === 'SIGHUP' ? 'SIGTERM' : signal);
     },
     () => {
@@ -89,7 +89,7 @@ export async function runHere({ options, flags, task, report, screenFor }: RunHe
       run.supervisor.killAll();
       giveUp();
       screen.close();
-      // The guards of the faults heal them without us.
+      // The guards of the faults heal the faults without this process.
       if (run.remote !== null) process.exit(signalCode('SIGINT'));
     },
     () => void run.supervisor.reload(),
@@ -114,7 +114,7 @@ export async function runHere({ options, flags, task, report, screenFor }: RunHe
     const taskCode = (await done) ?? null;
     const reading = result.wasOrdered ? null : screen.lent();
     if (reading !== null) {
-      // Other commands see the run as ended, even while its log is still open in a pager.
+      // Other commands see the run as ended, even while the run's log is still open in a pager.
       await run.close();
       await Promise.race([reading.catch(() => {}), stoppedReading]);
     }
@@ -136,7 +136,7 @@ export async function runHere({ options, flags, task, report, screenFor }: RunHe
   }
 }
 
-/** Whether the disk is full. Unlike a closed pipe, that is not a reason to stop the processes. */
+/** Whether the disk is full. Unlike a closed pipe, a full disk is not a reason to stop the processes. */
 function isFull(error: Error): boolean {
   return ['ENOSPC', 'EDQUOT', 'EFBIG'].includes(errnoCode(error) ?? '');
 }
@@ -159,7 +159,7 @@ async function checkClusterFlags({ options: { tls, snapshot }, planned }: RunPla
   return checked.ok ? ok(undefined) : err(failed(checked.error));
 }
 
-/** Restores the snapshot of the plan, if it has one. The error is a sentence for the user. */
+/** Restores the snapshot of the plan, if the plan has a snapshot. The error is a sentence for the user. */
 async function restoreSnapshot({ supervisor }: Run, { options }: RunPlan): Promise<Result<void, string>> {
   const { snapshot } = options;
   if (snapshot === null) return ok(undefined);

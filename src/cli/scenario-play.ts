@@ -1,4 +1,6 @@
-/** Runs one scenario for `clusterctl chaos run`, and keeps its evidence. There is a result however that ends. */
+/**
+ * Runs one scenario for `clusterctl chaos run`, and keeps its evidence. There is a result however the scenario ends.
+ */
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,7 +37,7 @@ export interface PlayOptions {
   readonly failsFast: boolean;
   readonly lingerMs: number;
   readonly discardsData: boolean;
-  /** The evidence folder. If null, a temporary one is used, and kept only if the scenario does not pass. */
+  /** The evidence folder. If null, a temporary folder is used, and kept only if the scenario does not pass. */
   readonly keptIn: string | null;
   readonly screen: ChaosScreen;
   readonly audience?: Audience;
@@ -71,7 +73,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     if (options.isTrial && isQualifier(notice)) process.stderr.write(qualifierRecord(redactor.redact(notice)));
     else screen.report(redactor.redact(notice));
   };
-  /** The verdict is worth more than its evidence, so it is only a hint if the evidence cannot be written. */
+  /** The verdict is worth more than its evidence, so a failure to write the evidence is only a hint. */
   const evidenceIsMissing = (error: unknown) =>
     show(qualifier('incomplete-evidence', `cannot write all of the evidence: ${messageOf(error)}`));
   const report = (notice: Notice) => {
@@ -147,7 +149,7 @@ function isSystemError(error: unknown): boolean {
   return /^E[A-Z0-9]+$/.test(errnoCode(error) ?? '');
 }
 
-/** Adds what an interrupted run has seen to the result that says why it has no verdict. */
+/** Adds what an interrupted run has seen to the result that says why the run has no verdict. */
 function withSeen(ended: ScenarioResult, seen: ScenarioResult | undefined): ScenarioResult {
   if (seen === undefined) return ended;
   const checks = [...seen.checks.filter(({ kind }) => kind !== 'run'), ...ended.checks];

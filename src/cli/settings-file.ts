@@ -1,5 +1,6 @@
 /**
- * Parses a `.goreman` or `.foreman` file, which sets flags in the spelling of those tools. Pure. It is loaded only if there is such a file.
+ * Parses a `.goreman` or `.foreman` file, which sets flags in the spelling of those tools. Pure. This module is loaded
+ * only if there is such a file.
  */
 
 import { goScalar } from '../base/files/go-yaml.ts';
@@ -12,7 +13,7 @@ import { settingsFlags } from './shared-flags.ts';
 
 type FlagName = keyof typeof settingsFlags;
 
-/** One setting of the file. Its value has been checked. */
+/** One setting of the file. The setting's value has been checked. */
 export interface FileSetting {
   readonly flag: FlagName;
   readonly value: unknown;
@@ -27,7 +28,7 @@ export interface SettingsFile {
   readonly problems: readonly Problem[];
 }
 
-/** The keys of each file, and the flags that they set. Null means that the key has no meaning here. */
+/** The keys of each file, and the flags that the keys set. Null means that the key has no meaning here. */
 const settingsFiles: Readonly<Record<string, Readonly<Record<string, FlagName | null>>>> = {
   '.goreman': {
     procfile: 'procfile',

@@ -1,4 +1,7 @@
-/** Says what `clusterctl test` waits for until its processes are ready, because it shows none of their output. */
+/**
+ * Says what `clusterctl test` waits for until the test's processes are ready, because the command shows none of the
+ * processes' output.
+ */
 import { pendingWaits } from '../run/ready.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { complain } from './complain.ts';
@@ -10,7 +13,7 @@ export class StartProgress {
   readonly #supervisor: Supervisor;
   readonly #timer = setInterval(() => void this.#refresh(), intervalMs);
   readonly #shown = new Set<string>();
-  /** The waits for containers at the last interval. Only a request to the engine reveals them. */
+  /** The waits for containers at the last interval. Only a request to the engine reveals these waits. */
   #ofContainers: readonly string[] = [];
   #isClosed = false;
 
@@ -24,7 +27,7 @@ export class StartProgress {
     this.close();
   }
 
-  /** The error of a timeout names only the first process that is not ready, which may just wait for another. */
+  /** The error of a timeout names only the first process that is not ready, which may just wait for another process. */
   timeOut(): void {
     if (this.#waits().length > 1) this.#showNew();
   }

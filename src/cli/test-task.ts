@@ -1,4 +1,7 @@
-/** What `clusterctl test` does with its run: waits until it is ready, runs the command, and records why that failed. */
+/**
+ * What `clusterctl test` does with its run: waits until the run is ready, runs the command, and records why the command
+ * failed.
+ */
 
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { pause } from '../base/pause.ts';
@@ -114,7 +117,7 @@ export class TestTask implements RunTask {
     return this.#hasFailed || (hasFailed && run.refusal === null);
   }
 
-  /** The lines of the shutdown are left out, because they would displace those of the failure. */
+  /** The lines of the shutdown are left out, because these lines would displace the lines of the failure. */
   async #summarize(run: Run): Promise<void> {
     await pause(lastLinesDelayMs, run.ending);
     this.summary = this.#beforeShutdown ?? this.#recorder?.text(summaryForm) ?? '';

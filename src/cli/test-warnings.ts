@@ -25,7 +25,7 @@ export class TestWarnings {
     this.#qualifiers.push(notice);
   };
 
-  /** Watches the run until it ends. The returned function reports on the test, once its command has exited. */
+  /** Watches the run until it ends. The returned function reports on the test, once the test's command has exited. */
   watch(run: Run): () => Promise<void> {
     const judge = new TestJudge(
       run,
@@ -50,7 +50,10 @@ export class TestWarnings {
     return this.#preventing.length > 0;
   }
 
-  /** Returns the exit code of a run that has ended with `code`. A failure keeps its own, which may be 3 as well. */
+  /**
+   * Returns the exit code of a run that has ended with `code`. A failure keeps its own exit code, which may be 3 as
+   * well.
+   */
   exitCodeOf(code: number, hasCommandFailed = false): number {
     const isEndedEarly = code === exitCode.undecided && !hasCommandFailed;
     if ((code !== exitCode.ok && !isEndedEarly) || !this.preventPass) return code;

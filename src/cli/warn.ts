@@ -1,6 +1,6 @@
 /**
  * Prints the notices of a command that is no test, and so has no list of qualifiers. test/tidy.test.ts keeps the tests
- * from importing this file, because `failOnWarnings` would not see what they print here.
+ * from importing this file, because `failOnWarnings` would not see what the tests print here.
  */
 import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
 import { rowOf } from '../base/qualifier.ts';

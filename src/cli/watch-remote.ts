@@ -1,4 +1,4 @@
-/** Watches a cluster that runs elsewhere for a command that only shows it. */
+/** Watches a cluster that runs elsewhere for a command that only shows the cluster. */
 
 import { err } from '../base/result.ts';
 import { withHeadlessRun } from '../run/headless.ts';

@@ -1,6 +1,7 @@
 /**
- * `clusterctl attach` shows the output of a running supervisor in another terminal. It ends with the supervisor, or
- * with Ctrl-C, which stops nothing. For a single process on a pseudo-terminal, it connects the two terminals instead.
+ * `clusterctl attach` shows the output of a running supervisor in another terminal. The command ends with the
+ * supervisor, or with Ctrl-C, which stops nothing. For a single process on a pseudo-terminal, the command connects the
+ * two terminals instead.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followLines, supervisorGone } from '../../supervisor/control/client.ts';
@@ -55,7 +56,7 @@ export async function attach(given: readonly string[], flags: OwnValues): Promis
 
   if (process.stdin.isTTY && process.stdout.isTTY && !wantsLines(flags)) {
     const [only] = names.length === 1 ? processes.filter((process) => isCalled(process, names)) : [];
-    // Only this folder's run, or the one that flags name, gets keyboard input.
+    // Only this folder's run, or the run that flags name, gets keyboard input.
     if (only?.tty === true && (await findSupervisor(flags)).ok) return connectTerminal(target.value, only.name);
     const [asking] = processes.filter((process) => process.tty && (names.length === 0 || isCalled(process, names)));
     if (asking !== undefined) complain(`clusterctl attach ${asking.name} lets you type into ${asking.name}`);
@@ -74,7 +75,7 @@ export async function attach(given: readonly string[], flags: OwnValues): Promis
     await sleep(intervalMs);
     await showNew();
   }
-  await hasEnded(status.pid); // until then, its last lines may still be on their way to its files
+  await hasEnded(status.pid); // until then, the supervisor's last lines may still be on their way to the files
   await showNew();
   return exitCode.ok;
 }
@@ -84,7 +85,7 @@ function wantsLines({ lines, since, grep, timestamps, prefix, output, json }: Ow
   return json || !prefix || [lines, since, grep, timestamps, output].some((value) => value !== null);
 }
 
-/** Shows what is printed from now on, as the supervisor reports it, because there is no history. */
+/** Shows what is printed from now on, as the supervisor reports the output, because there is no history. */
 async function attachLive(
   { status, address }: ControlTarget,
   names: readonly string[],

@@ -1,4 +1,4 @@
-/** `clusterctl chaos explore` searches for faults that break an application, and writes a scenario for each. */
+/** `clusterctl chaos explore` searches for faults that break an application, and writes a scenario for each finding. */
 
 import { randomInt } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
@@ -88,7 +88,7 @@ const ownFlags = {
     ...warningFlags,
   }),
   recovery: { ...scenarioFlags.recovery, summary: 'Recovery from faults (default etcd; fast if no application)' },
-  // They are known only to be refused with the reason.
+  // These flags are known only to be refused with the reason.
   ...unlisted(remoteFlags),
   ...grouped('Output', {
     out: textFlag(`Write scenarios into this folder (default ${outDefault})`, { type: 'folders' }),
@@ -200,7 +200,7 @@ async function search(
   }).finally(() => screen.close());
   if (explored.ok && !(flags.plan && explored.value.timeSpent !== undefined)) {
     conclude(explored.value, redactor, folder, screen, flags);
-    // The command that the last lines suggest would fail without this.
+    // The command that the last lines suggest would fail without this hint.
     if (subject.isFromFlags && explored.value.findings.length > 0 && hasPasswords(subject.text)) complain(passwordHint);
     return interrupted.signal.aborted ? interruptedCode() : exitCodes[explored.value.outcome];
   }
@@ -290,7 +290,7 @@ async function procfileSubject(
   const parsed = parseScenario(file, text);
   if (!parsed.ok) return err(parsed.error.map(({ message }) => `--action: ${message}`));
   const mistakes = await scenarioProblems(parsed.value, file, flags);
-  // Their places are in the text above, not in the Procfile.
+  // The places of the mistakes are in the text above, not in the Procfile.
   if (mistakes.length > 0)
     return err(mistakes.map(({ message, hint }) => (hint === undefined ? message : `${message} (${hint})`)));
   return ok({ file, text, scenario: parsed.value, flags, isFromFlags });

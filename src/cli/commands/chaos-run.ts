@@ -126,7 +126,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues, hints: r
       });
       played.push(last);
       if (interrupted.signal.aborted) break;
-      if (last.type !== 'begun') plays.delete(entry); // it could not begin the next time either
+      if (last.type !== 'begun') plays.delete(entry); // the scenario could not begin the next time either
       if (repeats === null && (last.result.outcome === 'failed' || round + 1 === (file.scenario.rounds ?? 1)))
         plays.delete(entry);
       entry.misses = last.result.outcome === 'inconclusive' ? entry.misses + 1 : 0;
@@ -170,7 +170,7 @@ function makeFolders(junit: string | null, report: string | null, isSingle: bool
   }
 }
 
-/** The verdict is worth more than the file, so it is only a hint if the file cannot be written. */
+/** The verdict is worth more than the file, so a failure to write the file is only a hint. */
 export function writeJunit(file: string, results: readonly Redacted<ScenarioResult>[]): void {
   try {
     writeFileSync(file, junitXml(results));
@@ -179,7 +179,7 @@ export function writeJunit(file: string, results: readonly Redacted<ScenarioResu
   }
 }
 
-/** Returns the path, with a number if another scenario of the same name has it already. */
+/** Returns the path, with a number if another scenario of the same name has that path already. */
 function newFolder(path: string, taken: Set<string>): string {
   let folder = path;
   for (let number = 2; taken.has(folder); number++) folder = `${path}-${number}`;

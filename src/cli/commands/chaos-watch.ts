@@ -1,4 +1,7 @@
-/** `clusterctl chaos watch` runs an election sequence, or any scenario, and then shows it step by step in the dashboard. */
+/**
+ * `clusterctl chaos watch` runs an election sequence, or any scenario, and then shows the run step by step in the
+ * dashboard.
+ */
 
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';

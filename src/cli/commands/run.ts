@@ -70,7 +70,7 @@ async function remote(word: string, names: readonly string[], flags: OwnValues):
     return misused(`run ${word} needs the names of processes: clusterctl status lists them`);
   if (flags.tty) return misused(`--tty cannot be used with run ${word}: use clusterctl restart --tty NAME`);
   if (word === 'scale') return scaleEntries('run scale', names, flags);
-  // `list` is the only word without a request of its own. It prints part of a status.
+  // `list` is the only word without a request of its own. `list` prints part of a status.
   const command = controlCommands.find((one) => one === word) ?? 'status';
   if (command !== 'status') return changeRun({ command, names }, flags);
   const target = await findSupervisorToShow(flags);

@@ -47,7 +47,10 @@ export const command = defineCommand({
   },
 });
 
-/** A cluster keeps no record of its elections, so it has to be watched. Resolves after `durationMs`, or at Ctrl-C. */
+/**
+ * A cluster keeps no record of its elections, so the cluster has to be watched. Resolves after `durationMs`, or at
+ * Ctrl-C.
+ */
 async function watch({ observer }: Run, durationMs: number | null, onEvent: (event: RunEvent) => void): Promise<void> {
   const over = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => over.abort());

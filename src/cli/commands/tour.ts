@@ -36,7 +36,7 @@ export const command = defineCommand({
 /** Resolves to the exit code when the cluster has ended. */
 async function tour(words: readonly string[], flags: OwnValues): Promise<number> {
   if (words.length > 0) return misused(`unexpected argument ${words[0]}: tour takes only flags, such as --lang en`);
-  // The tour needs its screen, so CI and TERM cannot switch that off.
+  // The tour needs its screen, so CI and TERM cannot switch the screen off.
   const screen = { ...flags, json: false, tui: flags.tui ?? true };
   if (!wantsDashboard(screen))
     return misused('tour needs a terminal, in the foreground: run clusterctl tour in a shell');

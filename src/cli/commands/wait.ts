@@ -1,6 +1,6 @@
 /**
  * `clusterctl wait` returns when the processes of a run are ready or have exited, or when its clusters have a leader or
- * have caught up. It is meant for scripts.
+ * have caught up. The command is meant for scripts.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -45,19 +45,21 @@ const intervalMs = 50;
 /** The time limit of one health check. etcd itself searches longer for a leader. */
 const healthTimeoutMs = 1_000;
 
-/** Why the condition does not hold, or null if it does. `never` means that waiting cannot help. */
+/** Why the condition does not hold, or null if the condition holds. `never` means that waiting cannot help. */
 type Missing = { readonly type: 'later' | 'never'; readonly reason: string } | null;
 
 interface Goal {
-  /** Says why the clusters have not reached the milestone. Null until it is first needed. */
+  /** Says why the clusters have not reached the milestone. Null until the function is first needed. */
   problemOf: ((now: Observation) => string | null) | null;
   /** True while connected to the supervisor. The connection outlives the socket file, which a logout deletes. */
   isConnected: boolean;
   /** True once etcds that report no status have passed their health checks. */
   wasHealthy: boolean;
-  /** The source of the run whose exit is awaited. Null until it is found. */
+  /** The source of the run whose exit is awaited. Null until the run is found. */
   source: string | null;
-  /** The processes that were named. `leader` stands for the member that led at first. Null until they are known. */
+  /**
+   * The processes that were named. `leader` stands for the member that led at first. Null until the names are known.
+   */
   names: readonly string[] | null;
   /** Where the supervisor was last found. */
   address: ControlAddress | null;
@@ -82,7 +84,7 @@ export const command = defineCommand({
   run: ({ words, flags }) => wait(words, flags),
 });
 
-/** Waits until the condition holds, even if no supervisor runs yet. Without a deadline it waits forever. */
+/** Waits until the condition holds, even if no supervisor runs yet. Without a deadline the command waits forever. */
 async function wait(names: readonly string[], flags: OwnValues): Promise<number> {
   const goal: Goal = {
     problemOf: null,
@@ -131,7 +133,7 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
   const { status, address } = target.value;
   goal.source ??= status.source;
   goal.address = address;
-  // Another run of this folder is found only once the first has ended.
+  // Another run of this folder is found only once the first run has ended.
   if (flags.for === 'exit' && goal.source !== status.source)
     return goal.isConnected ? { type: 'later', reason: 'the supervisor is still shutting down' } : null;
   const services = (status.services ?? []).flatMap(({ name }) => (given.includes(name) ? name : []));
@@ -255,7 +257,9 @@ async function clustersMissing(
   return null;
 }
 
-/** Returns why a process is not ready, or null. Failed processes come first, because others may wait for them. */
+/**
+ * Returns why a process is not ready, or null. Failed processes come first, because other processes may wait for them.
+ */
 export function whyDown(processes: readonly ProcessStatus[], faults: RunStatus['faults']): Missing {
   const down = processes.filter((process) => !process.ready && process.outcome !== 'done');
   for (const { name, state, exit, outcome } of down) {
@@ -274,7 +278,7 @@ export function whyDown(processes: readonly ProcessStatus[], faults: RunStatus['
 
 /**
  * Whether the exit is a failure. A process that was stopped on purpose, by the supervisor or by a signal from
- * elsewhere, has not failed: somebody may start it again. One that was killed will not come back.
+ * elsewhere, has not failed: somebody may start it again. A process that was killed will not come back.
  */
 function hasFailed(outcome: ProcessStatus['outcome'], { signal }: Exit): boolean {
   if (outcome === null) return signal === 'SIGKILL';

@@ -18,7 +18,8 @@ export async function serveSession(): Promise<number> {
     qualifiers.push(item);
     if (isReleased) warnings.push(atPlace(item.place, item.text));
   });
-  // Requests that a script has piped in still get their answers. A test that was killed while it waited needs none.
+  // Requests that a script has piped in still get their answers. A test that was killed while it waited needs no
+  // answer.
   const parent = process.ppid;
   process.stdin.once('end', () => exitAfter(parent));
   let hasFailed = false;
