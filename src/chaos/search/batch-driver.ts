@@ -27,7 +27,10 @@ export class BatchDriver implements Driver {
   readonly #options: DriverOptions;
   readonly #findings: Findings;
   readonly #running = new Set<readonly Entry[]>();
-  /** The failed trials that `goPastCrash` has not seen, and whether each has ended in a crash after a power failure. */
+  /**
+   * The failed trials that `goPastCrash` has not seen, and whether each trial has ended in a crash after a power
+   * failure.
+   */
   readonly #awaitingRerun = new Map<Entry, boolean>();
 
   constructor(phase: BatchPhase, options: DriverOptions) {
@@ -63,7 +66,7 @@ export class BatchDriver implements Driver {
     this.#options.onPlan(this.phase.wording.announce(added));
   }
 
-  /** The trial of an earlier finding runs first, and a pass requires it. Null for any other trial. */
+  /** The trial of an earlier finding runs first, and a pass requires that trial. Null for any other trial. */
   #promoted(proposal: Proposal): Proposal | null {
     const file = this.#options.saved?.fileWith(this.phase.scriptOf(proposal.trial));
     if (file === undefined) return null;
@@ -115,13 +118,13 @@ export class BatchDriver implements Driver {
     return this.#options.deadline.startupMs + closingMs + this.phase.expectedMs(trial);
   }
 
-  /** Estimates the time until a repetition fails. With all moves of the sighting, that was observed. */
+  /** Estimates the time until a repetition fails. With all moves of the sighting, this time was observed. */
   #repetitionMs(trial: readonly unknown[], { history, ran: { result } }: Sighting): number {
     const ofSteps = this.#options.deadline.startupMs + this.phase.expectedMs(trial);
     return trial.length === history.length ? result.durationMs : Math.min(result.durationMs, ofSteps);
   }
 
-  /** Follows up the failures that no fault has caused. The dispatcher awaits that. */
+  /** Follows up the failures that no fault has caused. The dispatcher awaits the follow-up. */
   followUpStart(ran: Ran, symptoms = sightedSymptoms(ran.symptoms)): void {
     for (const symptom of symptoms)
       this.#options.dispatcher.track(
@@ -130,8 +133,8 @@ export class BatchDriver implements Driver {
   }
 
   /**
-   * Once a power failure has kept a process from starting, this adds the reruns of the trials that have failed since the
-   * last call. Returns whether any trial runs with other moves than were planned.
+   * Once a power failure has kept a process from starting, this method adds the reruns of the trials that have failed
+   * since the last call. Returns whether any trial runs with other moves than were planned.
    */
   goPastCrash(): boolean {
     const { phase, ledger } = this;
@@ -158,7 +161,7 @@ export class BatchDriver implements Driver {
     const batch = phase.batchOf({ entries: ledger.entries, offered, running: [...this.#running] }, leftMs);
     if (batch.length === 0) return null;
 
-    // A job holds back those behind it, so it may use the slot of a trial that it has overtaken.
+    // A job holds back the jobs behind it, so the job may use the slot of a trial that it has overtaken.
     const candidates =
       priority === 'essential' ? offered : [...offered.slice(0, 1), ...batch].filter((one) => phase.mostlyWaits?.(one));
     return {

@@ -2,8 +2,8 @@
  * Decides what becomes of each trial of a batch when their stack has ended. Pure. `blame.ts` may later move the blame for
  * a failure to another trial, once repetitions have shown the cause.
  *
- * A trial passes only if the run has recovered from it, and no doubt about the run can concern it. The trial during which
- * a failure was complete is its suspect. Example: four trials share a stack.
+ * A trial passes only if the run has recovered from the trial, and no doubt about the run can concern the trial. The
+ * trial during which a failure was complete is the failure's suspect. Example: four trials share a stack.
  *
  *   the run                                        kill a   pause b   cut c        kill all
  *   passes                                         passed   passed    passed       passed
@@ -16,22 +16,24 @@
  */
 
 export type TrialVerdict =
-  /** It has not begun, or only after the failure. It waits again. */
+  /** The trial has not begun, or only after the failure. The trial waits again. */
   | 'unrun'
   | 'passed'
-  /** It is the suspect of a failure. */
+  /** The trial is the suspect of a failure. */
   | 'failed'
-  /** It is inconclusive, and gets one more run. */
+  /** The trial is inconclusive, and gets one more run. */
   | 'retry'
-  /** It does not count: it was over before the probes had seen enough. A later trial holds the fault for longer. */
+  /**
+   * The trial does not count: it was over before the probes had seen enough. A later trial holds the fault for longer.
+   */
   | 'too-short'
-  /** It does not count: its fault had no effect on a fresh stack. */
+  /** The trial does not count: its fault had no effect on a fresh stack. */
   | 'missed'
-  /** Its fault had no effect, but an earlier trial may be the reason. It gets one more run. */
+  /** The trial's fault had no effect, but an earlier trial may be the reason. The trial gets one more run. */
   | 'retry-miss';
 
 export interface BatchRun {
-  /** Whether each trial may end before the probes have noticed it. It has an item for each trial. */
+  /** Whether each trial may end before the probes have noticed the trial. The list has an item for each trial. */
   readonly areShort: readonly boolean[];
   /** From how many trials the run has recovered. */
   readonly recovered: number;

@@ -1,8 +1,9 @@
 /**
  * Decides which trial of a stack is blamed for a failure, once repetitions on fresh stacks have shown which moves cause
- * it. Pure. The *suspect* is the trial during which the failure showed, but damage can show late.
+ * the failure. Pure. The *suspect* is the trial during which the failure showed, but damage can show late.
  *
- * Example: the trials "kill db", "pause cache" and "cut db" have shared a stack, and a check failed during the last.
+ * Example: the trials "kill db", "pause cache" and "cut db" have shared a stack, and a check failed during the last
+ * trial.
  *
  *   the moves that fail on a fresh stack   blamed      the suspect "cut db"
  *   cut db                                 cut db      has failed
@@ -19,7 +20,7 @@ interface Trial<Move> {
 
 export interface Suspicion<Move, Tried extends Trial<Move>> {
   readonly suspect: Tried;
-  /** The trials that had begun on the stack, in their order. It may be empty if there was only the suspect. */
+  /** The trials that had begun on the stack, in their order. The list may be empty if there was only the suspect. */
   readonly begun: readonly Tried[];
   /** The moves that fail on a fresh stack. Null if no repetition has failed. */
   readonly moves: readonly Move[] | null;

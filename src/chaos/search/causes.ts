@@ -1,8 +1,8 @@
 /**
  * What a search knows about each cause of its failures. Pure. `findings.ts` draws the life cycle.
  *
- * A crash with an error is one cause, whichever phase and fault bring it about. Each phase groups its other failures by
- * itself, with `Shrinking.causesOf`.
+ * A crash with an error is one cause, whichever phase and fault bring the crash about. Each phase groups its other
+ * failures by itself, with `Shrinking.causesOf`.
  */
 
 import type { FindingRecord } from './finding-list.ts';
@@ -10,11 +10,14 @@ import type { Failure, Phase, Sighting } from './phase.ts';
 
 /** Stands for all failures that look alike. */
 export interface Cause {
-  /** The finding of its first sighting, until the repetitions have ended. */
+  /** The finding of the cause's first sighting, until the repetitions have ended. */
   draft?: FindingRecord | undefined;
   /** Present while this phase repeats a sighting. */
   confirmation?: { readonly phase: Phase; readonly done: Promise<unknown> } | undefined;
-  /** Another sighting that came during the repetitions. It is repeated too if it may make a more reliable scenario. */
+  /**
+   * Another sighting that came during the repetitions. This sighting is repeated too if it may make a more reliable
+   * scenario.
+   */
   rival?: Sighting | undefined;
   /** The finding whose repetitions have ended. */
   reported?: FindingRecord | undefined;
@@ -35,7 +38,7 @@ export function causeKeysOf({ symptom, trial }: Failed, { shrinking }: Phase): r
 }
 
 export class Causes {
-  /** Those of crashes with an error are under `null`. */
+  /** The causes of crashes with an error are under `null`. */
   readonly #byPhase = new Map<Phase | null, Map<string, Cause>>();
 
   of(failed: Failed, phase: Phase): Cause {
@@ -46,7 +49,10 @@ export class Causes {
     return cause;
   }
 
-  /** Returns the reported finding with the same cause. One with a more general cause is preferred if it has repeated. */
+  /**
+   * Returns the reported finding with the same cause. A finding with a more general cause is preferred if it has
+   * repeated.
+   */
   reportedLike(failed: Failed, phase: Phase): FindingRecord | undefined {
     const alike = causeKeysOf(failed, phase).map((key) => this.#withKey(key, failed, phase).reported);
     return alike.findLast((reported) => reported?.failure.isRepeated) ?? alike[0];

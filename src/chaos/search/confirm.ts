@@ -1,4 +1,4 @@
-/** Repeats a failure on fresh stacks, finds the moves that cause it, and measures its failure rate. Pure. */
+/** Repeats a failure on fresh stacks, finds the moves that cause the failure, and measures its failure rate. Pure. */
 
 import { SerialQueue } from '../../base/serial-queue.ts';
 import { precedesFaults, type Ran } from './lab.ts';
@@ -13,7 +13,7 @@ export interface Repeater {
   hasTime(): boolean;
   /** Gets the failure rate of each variant that may become the result. */
   onMeasured?(failure: Failure): void;
-  /** Gets the other failures of the repetitions, unless they may only follow from the repeated one. */
+  /** Gets the other failures of the repetitions, unless those failures may only follow from the repeated failure. */
   onOther(sighting: Sighting): void;
 }
 
@@ -62,7 +62,7 @@ function isOtherFailure(symptom: Symptom, same: Symptom | undefined): boolean {
   return symptom.severity === 'wrong-data' || symptom.type === 'crash' || bySeverity(symptom, same) < 0;
 }
 
-/** Runs variants of a failed trial, and remembers their results. */
+/** Runs variants of a failed trial, and remembers the variants' results. */
 class Variants {
   readonly #sighting: Sighting;
   readonly #repeater: Repeater;

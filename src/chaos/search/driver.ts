@@ -35,11 +35,11 @@ export interface Driver {
   readonly isStackBroken: boolean;
   /** Why the phase has stopped early, or null. */
   readonly problem: string | null;
-  /** Lets the phase propose its trials, and runs none. */
+  /** Lets the phase propose its trials, and runs no trial. */
   plan(topology: ReportedTopology): Promise<void>;
   /** Returns the job that the phase would run next, or null. */
   nextJob(): RunnableJob | null;
-  /** Adds a trial for the time that the planned ones leave. Returns false if there is none. */
+  /** Adds a trial for the time that the planned trials leave. Returns false if there is none. */
   improvise?(): boolean;
   /** Is called when the search has ended. */
   reportUnconfirmed?(): void;
@@ -47,7 +47,10 @@ export interface Driver {
   unfinished(): readonly string[];
   /** Estimates the time for these trials. The default is all essential work that is left. */
   neededMs(entries?: readonly Entry[]): number;
-  /** The election sequences that have not run yet. They are not essential, but a search should not leave them out. */
+  /**
+   * The election sequences that have not run yet. These sequences are not essential, but a search should not leave them
+   * out.
+   */
   readonly unrunSequences?: readonly Entry[];
   status(): string;
 }

@@ -1,4 +1,7 @@
-/** Joins the phases of a search to its dispatcher, and collects what all their runs show. Pure: the `Lab` runs the stacks. */
+/**
+ * Joins the phases of a search to its dispatcher, and collects what all the phases' runs show. Pure: the `Lab` runs the
+ * stacks.
+ */
 
 import { lenientPolicy, type Qualifier, qualifiersOf } from '../../base/qualifier.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -21,13 +24,13 @@ import { addRun, noTotals } from './totals.ts';
 export interface EngineOptions extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'saved'> {
   /** The search is about a Raft, and no application calls any of its clusters. */
   readonly testsOnlyRaft?: boolean;
-  /** The lab's limit. Unless it is absent or 1, the engine checks that two stacks work side by side. */
+  /** The lab's limit. Unless the limit is absent or 1, the engine checks that two stacks work side by side. */
   readonly jobLimit?: JobLimit;
   /** No trial starts once there are so many findings. */
   readonly findingsMax?: number | undefined;
-  /** Their order decides among jobs of equal priority and time. */
+  /** The order of the phases decides among jobs of equal priority and time. */
   readonly phases: readonly Phase[];
-  /** Runs the surveys between the first trials, and resolves to the batch phases that they have planned. */
+  /** Runs the surveys between the first trials, and resolves to the batch phases that the surveys have planned. */
   readonly survey?: (() => Promise<readonly Phase[]>) | undefined;
   /** What the run without faults has shown. */
   readonly topology: ReportedTopology;
@@ -44,7 +47,7 @@ export interface EngineListener extends FindingListener {
   weakened?(consistency: Consistency): void;
 }
 
-/** A guess at how long the surveys take, with the essential trials that they plan. */
+/** A guess at how long the surveys take, with the essential trials that the surveys plan. */
 const surveyedMs = 45_000;
 
 export class SearchEngine {
@@ -52,7 +55,7 @@ export class SearchEngine {
   readonly #options: EngineOptions;
   readonly #driverOptions: DriverOptions;
   #drivers: readonly Driver[];
-  /** `#drivers` is complete once this is `done`. */
+  /** `#drivers` is complete once the survey is `done`. */
   #survey: 'waiting' | 'running' | 'done';
   readonly #list: FindingList;
   readonly #dispatcher: Dispatcher;
@@ -102,14 +105,15 @@ export class SearchEngine {
     return this.#active?.status() ?? 'planning';
   }
 
-  /** Lets each phase propose its trials, and runs none. */
+  /** Lets each phase propose its trials, and runs no trial. */
   async plan(): Promise<void> {
     for (const driver of this.#drivers) await driver.plan(this.topology);
   }
 
   /**
-   * Resolves when the time is up or nothing is left to try. What was found before an error is still reported. `failed` is
-   * the run without faults if it has broken a guarantee. Faults are then tried only if a weaker one holds.
+   * Resolves when the time is up or nothing is left to try. What was found before an error is still reported. `failed`
+   * is the run without faults if that run has broken a guarantee. Faults are then tried only if a weaker guarantee
+   * holds.
    */
   async search(failed?: Ran): Promise<void> {
     try {
@@ -129,7 +133,7 @@ export class SearchEngine {
     }
   }
 
-  /** `qualifiers` are those that the engine cannot know: of the user's file, the stack and its topology. */
+  /** `qualifiers` are the qualifiers that the engine cannot know: of the user's file, the stack and its topology. */
   verdict(qualifiers: readonly Qualifier[] = [], policy = lenientPolicy): ResultFields {
     const { deadline, selection, violations } = this.#options;
     const findings = this.#list.records.map(({ finding }) => finding);
@@ -173,7 +177,7 @@ export class SearchEngine {
 
   #jobs(): readonly RunnableJob[] {
     this.#goPastCrash();
-    // It also runs after the deadline, because its phases then say what a pass lacks.
+    // The survey also runs after the deadline, because its phases then say what a pass lacks.
     const survey: RunnableJob = { priority: 'survey', expectedMs: surveyedMs, run: () => this.#addSurveyedPhases() };
     const ofDrivers = this.#drivers.flatMap((driver) => this.#jobOf(driver) ?? []);
     return [...ofDrivers, ...(this.#survey === 'waiting' ? [survey] : [])].map((job) => this.#afterSideBySide(job));
@@ -192,7 +196,7 @@ export class SearchEngine {
     };
   }
 
-  /** The first job that could run beside another gives its place to the check that two stacks work side by side. */
+  /** The first job that could run beside another job gives its place to the check that two stacks work side by side. */
   #afterSideBySide(job: RunnableJob): RunnableJob {
     const { jobLimit, deadline } = this.#options;
     const isKnown = this.#sideBySide !== undefined || jobLimit === undefined || jobLimit.jobs === 1;

@@ -1,4 +1,4 @@
-/** The findings of all phases. Each is saved at its first sighting, and then improved or withdrawn. Pure. */
+/** The findings of all phases. Each finding is saved at its first sighting, and then improved or withdrawn. Pure. */
 import type { Deadline } from './deadline.ts';
 import type { Ran, Script } from './lab.ts';
 import type { Entry, Failure, Phase } from './phase.ts';
@@ -8,11 +8,14 @@ import { bySeverity } from './symptom.ts';
 export type Replay = (script: Script) => Promise<Ran | null>;
 
 export interface FindingListener {
-  /** Writes the scenario of a failure, in place of that of `previous`. */
+  /** Writes the scenario of a failure, in place of the scenario of `previous`. */
   save(failure: Failure, phase: Phase, previous?: Finding): Finding;
   /** The finding does not fail the search yet, and is about to be repeated. `failure` has the suspected moves. */
   sighted?(finding: Finding, failure: Failure, phase: Phase): void;
-  /** The finding fails the search, or its repetitions have ended. `shown` is its form at the last call, if any. */
+  /**
+   * The finding fails the search, or its repetitions have ended. `shown` is the finding's form at the last call, if
+   * any.
+   */
   found?(finding: Finding, shown: Finding | undefined): void;
   /** Removes the scenario. */
   withdraw?(finding: Finding, reason: string): void;
@@ -20,21 +23,21 @@ export interface FindingListener {
   recall?(failure: Failure, phase: Phase, replay: Replay): Promise<void>;
 }
 
-/** The current form of one finding. Only `FindingList` changes it. */
+/** The current form of one finding. Only `FindingList` changes the record. */
 export interface FindingRecord {
   /** The phase of `failure`. */
   phase: Phase;
   failure: Failure;
   finding: Finding;
   shown?: Finding;
-  /** Its repetitions have ended. */
+  /** The finding's repetitions have ended. */
   isFinal: boolean;
-  /** The trials that it stands for, of any phase. */
+  /** The trials that the finding stands for, of any phase. */
   readonly trials: Set<Entry>;
 }
 
 export class FindingList {
-  /** Whether `--max-findings` has been reached. It stays so if a finding then proves a duplicate. */
+  /** Whether `--max-findings` has been reached. The value stays true if a finding then proves a duplicate. */
   hasEnough = false;
   readonly #listener: FindingListener;
   readonly #deadline: Deadline;
@@ -54,7 +57,10 @@ export class FindingList {
     return [...this.#records].sort((a, b) => isInDoubt(a) - isInDoubt(b) || bySeverity(a.finding, b.finding));
   }
 
-  /** Saves a failure that is about to be repeated. Of its moves, those in `suspected` probably cause it. */
+  /**
+   * Saves a failure that is about to be repeated. Of the failure's moves, the moves in `suspected` probably cause the
+   * failure.
+   */
   addDraft(failure: Failure, phase: Phase, suspected: Failure['trial']): FindingRecord {
     const record = this.#add(failure, phase, false);
     if (record.shown === undefined) this.#listener.sighted?.(record.finding, { ...failure, trial: suspected }, phase);
@@ -83,7 +89,7 @@ export class FindingList {
     record.trials.add(trial);
   }
 
-  /** `successor` stands for its trials from now on. */
+  /** `successor` stands for the withdrawn finding's trials from now on. */
   withdraw(record: FindingRecord, reason: string, successor?: FindingRecord): void {
     for (const trial of record.trials) successor?.trials.add(trial);
     this.#records.delete(record);
@@ -103,7 +109,10 @@ export class FindingList {
     await this.#listener.recall?.(failure, phase, replay);
   }
 
-  /** Whether the outcome or the end of the search depends on its repetitions. A milder fault can make a note a failure. */
+  /**
+   * Whether the outcome or the end of the search depends on the finding's repetitions. A milder fault can make a note a
+   * failure.
+   */
   isUndecided({ finding }: FindingRecord): boolean {
     return this.#max === undefined || this.hasEnough ? !failsSearch(finding) : !counts(finding);
   }
@@ -136,7 +145,10 @@ function failsSearch({ outcome, isNote }: Finding): boolean {
   return outcome === 'failed' && !isNote;
 }
 
-/** Whether it counts for `--max-findings`. A lesser finding that was seen once must not end the search for a worse one. */
+/**
+ * Whether the finding counts for `--max-findings`. A lesser finding that was seen once must not end the search for a
+ * worse finding.
+ */
 function counts(finding: Finding): boolean {
   return (
     failsSearch(finding) && (finding.repeated || finding.severity === 'wrong-data' || finding.severity === 'crash')

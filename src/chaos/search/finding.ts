@@ -1,4 +1,4 @@
-/** Turns a failure into the finding that the user reads, and decides whether it fails the search. Pure. */
+/** Turns a failure into the finding that the user reads, and decides whether the finding fails the search. Pure. */
 
 import { answersLine } from '../scenario/answers.ts';
 import type { Failure, Phase } from './phase.ts';
@@ -28,7 +28,9 @@ export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string)
   };
 }
 
-/** A busy machine can make an application miss a time limit once. It does not explain a crash or wrong data. */
+/**
+ * A busy machine can make an application miss a time limit once. A busy machine does not explain a crash or wrong data.
+ */
 function mayBeSlowness({ type, kind, failure }: Symptom): boolean {
   return (
     type === 'outage' ||

@@ -1,7 +1,7 @@
 /**
  * Takes each failure of a phase from its first sighting to a finding, and keeps one finding for each cause. Pure.
  *
- *   sighting     a run has failed a check, and `sighted-symptoms.ts` has chosen it. The running trial is the suspect.
+ *   sighting     a failed check that `sighted-symptoms.ts` has chosen. The running trial is the suspect.
  *      │ a reliable finding has the same cause, or another phase is repeating it → that finding stands for the sighting
  *   draft        its scenario is saved at once, with all moves of the stack
  *      │ `confirm.ts` repeats and shrinks the moves on fresh stacks. Later sightings of the cause wait.
@@ -9,10 +9,11 @@
  *      │ the same work fails without faults, or the shrunk failure has a known cause → the draft is withdrawn
  *   finding      the draft gets those moves, and `blame.ts` decides which trial has failed
  *
- * Example: "kill db" and "cut db" each make the probe `page` stay down. The first sighting becomes found/page-1.yaml, and
- * fails 3 of 3 runs. The second has the same cause, so both trials have failed, and both name that file.
+ * Example: "kill db" and "cut db" each make the probe `page` stay down. The first sighting becomes found/page-1.yaml,
+ * and fails 3 of 3 runs. The second sighting has the same cause, so both trials have failed, and both name that file.
  *
- * A finding that is not a note keeps the search from passing. `finding.ts` decides whether it fails the search.
+ * A finding that is not a note keeps the search from passing. `finding.ts` decides whether the finding fails the
+ * search.
  */
 
 import { err, ok, type Result } from '../../base/result.ts';
@@ -34,7 +35,10 @@ export interface FindingsOptions extends Pick<Repeater, 'phase' | 'hasTime'> {
   readonly violations: Violations;
   /** Runs a trial, judged as the sighting was. Resolves to null if there is no verdict. */
   repeat(trial: Failure['trial'], sighting: Sighting, priority: Priority): Promise<Ran | null>;
-  /** Runs the scenario of an earlier search. A live phase has none: its stack may share data with a second one. */
+  /**
+   * Runs the scenario of an earlier search. A live phase has no `replay`: the live stack may share data with a second
+   * stack.
+   */
   replay?(script: Script, priority: Priority): Promise<Ran | null>;
 }
 
@@ -42,7 +46,9 @@ export interface FindingsOptions extends Pick<Repeater, 'phase' | 'hasTime'> {
 interface Resolution {
   /** Undefined if the search has had enough findings before. */
   readonly record: FindingRecord | undefined;
-  /** The moves that are known or assumed to cause it. Null if the repetitions have not singled out any. */
+  /**
+   * The moves that are known or assumed to cause the failure. Null if the repetitions have not singled out any moves.
+   */
   readonly moves: readonly unknown[] | null;
 }
 
@@ -143,7 +149,7 @@ export class Findings {
     return resolution;
   }
 
-  /** The draft has all moves of the stack, because nothing has shown yet that the suspected ones are enough. */
+  /** The draft has all moves of the stack, because nothing has shown yet that the suspected moves are enough. */
   #saveDraft(sighting: Sighting): void {
     if (this.#reportedLike(sighting) !== undefined || this.#list.hasEnough) return;
     const failure = unconfirmed(sighting, sighting.history);
@@ -187,7 +193,7 @@ export class Findings {
     if (replay !== undefined)
       await this.#list.recall(failure, phase, (script) => replay(script, this.#priorityOf(sighting, cause)));
     const record = this.#report(failure, cause, failure.isRepeated ? undefined : alike);
-    // The next failure that looks like a late comeback at first sight may be one that never ends.
+    // The next failure that looks like a late comeback at first sight may be an outage that never ends.
     if (record !== undefined && !record.failure.symptom.isLate) cause.reported = record;
     return ok({ record, moves: failure.isRepeated ? failure.trial : null });
   }
@@ -283,7 +289,7 @@ function duplicateText({ finding }: FindingRecord): string {
   return `it has the same cause as ${finding.file}`;
 }
 
-/** A trial with two findings keeps the verdict of the worse one, or of the first. */
+/** A trial with two findings keeps the verdict of the worse finding, or of the first finding. */
 function hasWorseFailure({ outcome, symptom: other }: Entry, symptom: Symptom): boolean {
   return outcome === 'failed' && other !== undefined && other !== symptom && bySeverity(other, symptom) <= 0;
 }

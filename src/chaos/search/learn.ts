@@ -48,7 +48,10 @@ export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | nu
   return first;
 }
 
-/** Returns the value of `cluster.realAddresses` that repeats the last start of a run. Undefined if it has no effect. */
+/**
+ * Returns the value of `cluster.realAddresses` that repeats the last start of a run. Undefined if the setting has no
+ * effect.
+ */
 function realAddressesOf(ran: Ran | null): boolean | undefined {
   const topology = ran?.result.topology;
   if (topology?.participants.some(({ hasRealAddresses }) => hasRealAddresses)) return true;
@@ -62,7 +65,7 @@ export function breaksGuarantee({ symptoms: [first] }: Ran, { scenario, testsClu
   return first?.kind === 'one-leader' || first?.kind === 'terms' || first?.kind === 'election';
 }
 
-/** With actions, `expect` judges their executions, and the sweep runs those without faults first. */
+/** With actions, `expect` judges the actions' executions, and the sweep runs the executions without faults first. */
 function needsLongFirstRun(scenario: Scenario): boolean {
   const { actions, expect } = scenario;
   return judgesInTheEnd(actions.length === 0 ? scenario : { ...scenario, expect: { ...expect, checks: [] } });

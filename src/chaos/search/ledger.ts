@@ -1,4 +1,6 @@
-/** The trials of one phase: which wait, how the others have ended, and what a pass still requires. Pure. */
+/**
+ * The trials of one phase: which trials wait, how the other trials have ended, and what a pass still requires. Pure.
+ */
 import { firstOf } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
 import type { Entry, Phase, Proposal } from './phase.ts';
@@ -17,12 +19,12 @@ export function isTried({ outcome }: Pick<Entry, 'outcome'>): boolean {
   return outcome !== 'not-tried';
 }
 
-/** Whether it has run to its end, but has no verdict, because its stack was not checked for late damage. */
+/** Whether the trial has run to its end, but has no verdict, because its stack was not checked for late damage. */
 export function isUnchecked(entry: Entry): boolean {
   return entry.wasSurvived === true && !isTried(entry) && !entry.hasMissed;
 }
 
-/** Whether it counts among the trials that the search has tried. A pass requires `isTried`. */
+/** Whether the trial counts among the trials that the search has tried. A pass requires `isTried`. */
 export function hasRun(entry: Entry): boolean {
   return isTried(entry) || isUnchecked(entry);
 }
@@ -96,7 +98,10 @@ export class TrialLedger {
     update(entry, { state: 'running', trial, symptom: undefined });
   }
 
-  /** Adds a trial that takes up a failed one. If the same trial is already planned, that one gets its place. */
+  /**
+   * Adds a trial that takes up a failed trial. If the same trial is already planned, the planned trial gets the
+   * proposal's priority instead.
+   */
   addRerun(proposal: Proposal): void {
     const wordsOf = ({ trial }: Proposal) => this.#phase.wording.describe(trial).faults;
     const twin = this.#entries.find((entry) => wordsOf(entry) === wordsOf(proposal));
@@ -119,13 +124,13 @@ export class TrialLedger {
     if (verdict.outcome !== 'passed') this.#skipSuperseded(this.#entries);
   }
 
-  /** Queues a trial again, but only once. The verdict stands unless that run brings another. */
+  /** Queues a trial again, but only once. The verdict stands unless that run brings another verdict. */
   retry(entry: Entry, verdict: Verdict): void {
     update(entry, { hasMissed: false, ...verdict, state: entry.isRetried ? 'done' : 'waiting', isRetried: true });
     this.#skipSuperseded(this.#entries);
   }
 
-  /** Also queues a skipped trial again if a repetition has cleared the trial that superseded it. */
+  /** Also queues a skipped trial again if a repetition has cleared the trial that superseded the skipped trial. */
   #skipSuperseded(entries: readonly Entry[]): void {
     const reasons = this.#entries.filter(
       ({ state, outcome, exclusion }) => state === 'done' && outcome !== 'passed' && exclusion === undefined,
@@ -144,7 +149,7 @@ function update(entry: Entry, change: Partial<Entry>): void {
   Object.assign(entry, change);
 }
 
-/** Continues a sentence that counts the tried trials. Empty if none is inconclusive. */
+/** Continues a sentence that counts the tried trials. Empty if no trial is inconclusive. */
 export function inconclusiveClause(entries: readonly Pick<Entry, 'outcome'>[]): string {
   const count = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
   return count === 0 ? '' : `, ${count} of them inconclusive`;
@@ -156,7 +161,10 @@ export function uncheckedSentences(entries: readonly Entry[]): readonly string[]
   return count === 0 ? [] : [`Not checked for late damage: ${count} of them.`];
 }
 
-/** Follows a sentence that counts the tried trials of a batch phase, and names those whose stack the deadline has ended. */
+/**
+ * Follows a sentence that counts the tried trials of a batch phase, and names the trials whose stack the deadline has
+ * ended.
+ */
 export function cutOffSentences<Move>(
   entries: readonly Entry<Move>[],
   wordsOf: (trial: readonly Move[]) => string,

@@ -1,6 +1,7 @@
 /**
- * Runs the trials of a live phase, one stack at a time. A search passes only when each stack has also passed the checks for
- * late damage, so `live-scheduler.ts` stops the trials early enough for those. Pure: the `Lab` runs the stacks.
+ * Runs the trials of a live phase, one stack at a time. A search passes only when each stack has also passed the checks
+ * for late damage, so `live-scheduler.ts` stops the trials early enough for those checks. Pure: the `Lab` runs the
+ * stacks.
  */
 import { invariant } from '../../base/assert.ts';
 import { groupBy } from '../../base/group-by.ts';
@@ -27,10 +28,10 @@ const unplannedMs = 30_000;
 interface Journal {
   /** How many trials have ended, in any way. */
   performed: number;
-  /** The time of those that were not essential. */
+  /** The time of the trials that were not essential. */
   optionalMs: number;
   readonly survived: Attempt[];
-  /** These get their second try on another stack. */
+  /** These trials get their second try on another stack. */
   readonly missed: Set<Entry>;
   /** The trial during which the stack has ended. */
   current: Entry | null;
@@ -40,14 +41,16 @@ interface Journal {
 
 interface Attempt extends Span, Performed<unknown> {
   readonly entry: Entry;
-  /** Its violation as a run of its own, or null. */
+  /** The attempt's violation as a run of its own, or null. */
   readonly failed: Ran | null;
 }
 
 /** What the stacks of one job may do. */
 interface Allowance {
   readonly tier: Tier;
-  /** When its share of the time is used, counted from the start of the search. Running trials may still finish. */
+  /**
+   * When the job's share of the time is used, counted from the start of the search. Running trials may still finish.
+   */
   readonly endMs: number;
 }
 
@@ -70,7 +73,7 @@ export class LiveDriver implements Driver {
   /** How long the last stack took until it could run a trial. */
   #openingMs = 0;
   #activity = '';
-  /** Is set while a failure is repeated on the stack that has shown it. */
+  /** Is set while a failure is repeated on the stack that has shown the failure. */
   #repeatInPlace: RepeatInPlace | null = null;
 
   constructor(phase: LivePhase, options: DriverOptions) {
@@ -114,7 +117,7 @@ export class LiveDriver implements Driver {
   }
 
   #fitsStack(tier: Tier): boolean {
-    // An essential trial is worth starting even without the time to pass, because it can still fail.
+    // An essential trial is worth starting even without the time to pass, because the trial can still fail.
     const [next] = this.#hasWork('essential') ? [] : this.ledger.waiting;
     const neededMs = next === undefined ? 0 : this.phase.expectedMs(next.trial) + this.phase.closingMs(next.trial);
     return this.#hasWork(tier) && this.#options.deadline.leftMs() > this.#openingMs + neededMs;
@@ -122,7 +125,7 @@ export class LiveDriver implements Driver {
 
   async #work(tier: Tier, { ms, isAlone }: Share): Promise<void> {
     const { deadline } = this.#options;
-    // Another job would cost another stack, so this one goes on if nothing else waits.
+    // Another job would cost another stack, so this job goes on if nothing else waits.
     const allowance: Allowance = { tier: isAlone ? 'planned' : tier, endMs: deadline.elapsedMs() + ms };
     do await this.#runStack(allowance, 'trial');
     while (this.#fitsStack(allowance.tier) && deadline.elapsedMs() < allowance.endMs);
@@ -357,7 +360,8 @@ export class LiveDriver implements Driver {
     const suspect = current ?? survived[damagedAt]?.entry;
     const cleared = current === null ? Math.max(0, damagedAt) : survived.length;
     this.#pass(survived.slice(0, cleared), ran);
-    // A violation ends a stack before the checks for late damage, so it could hide a second bug in the earlier trials.
+    // A violation ends a stack before the checks for late damage, so the violation could hide a second bug in the
+    // earlier trials.
     this.ledger.putBack(current === null ? begun.slice(cleared) : begun);
     this.#begin('repeating a failure on a fresh stack');
     const sighting = { trial: suspect?.trial ?? history, history, ran, isDelayed: current === null };
@@ -368,7 +372,10 @@ export class LiveDriver implements Driver {
     );
   }
 
-  /** Returns false if the stack has not passed although it has had no fault. Twice in a row, that ends the phase. */
+  /**
+   * Returns false if the stack has not passed although the stack has had no fault. Two such stacks in a row end the
+   * phase.
+   */
   #hasStarted(ran: Ran): boolean {
     const hasStarted = ran.result.outcome === 'passed' || !precedesFaults(ran);
     this.#failedStarts = hasStarted ? 0 : this.#failedStarts + 1;

@@ -8,7 +8,7 @@ import type { ProcessOutput } from '../result/result.ts';
 import { crashErrorOf, crashFramesOf, errorWord } from '../runner/logs/crash-error.ts';
 
 export interface FailedLog extends ProcessOutput {
-  /** If `lines` continue after the verdict: the last lines before it. Empty if those are unknown. */
+  /** If `lines` continue after the verdict: the last lines before the verdict. Empty if those lines are unknown. */
   readonly untilVerdict?: readonly string[];
 }
 
@@ -21,8 +21,9 @@ const traceLine =
   /^(?:\s*[^\p{L}]*$|\s+(?:at|from|File|raise|throw) |\s+[\w$[\]()]+: .*[,{[]$|\t|Traceback |Node\.js v|node:|goroutine |During handling |The above exception |\(Background on )/u;
 
 /**
- * Returns an excerpt of each log that differs from the baseline in more than numbers and ids. It has the error and the
- * innermost frames of a crash, then new lines that no earlier log has, and then the last line before the verdict.
+ * Returns an excerpt of each log that differs from the baseline in more than numbers and ids. An excerpt has the error
+ * and the innermost frames of a crash, then new lines that no earlier log has, and then the last line before the
+ * verdict.
  */
 export function logExcerpts(
   baseline: readonly ProcessOutput[],
@@ -64,7 +65,10 @@ function splitCrash(lines: readonly string[]): Record<'crash' | 'messages', read
   return { crash, messages: others.filter(isMessage) };
 }
 
-/** The first lines tell how it began, and the last ones why it stayed so. After the first line, errors are preferred. */
+/**
+ * The first lines tell how the failure began, and the last lines why the failure lasted. After the first line, errors
+ * are preferred.
+ */
 function mostTelling(lines: readonly string[]): readonly string[] {
   const messages = lines.every(isIndented) ? lines : lines.filter((line) => !isIndented(line));
   const prefersErrors = messages.length > linesMax && messages.some((line) => errorWord.test(line));

@@ -1,6 +1,6 @@
 /**
- * The contract between the engine and a phase. A phase proposes trials and describes them. It never starts a stack,
- * sets an outcome or writes a file.
+ * The contract between the engine and a phase. A phase proposes trials and describes them. A phase never starts a
+ * stack, sets an outcome or writes a file.
  *
  * A trial is a list of `Move`s, a type that only its phase understands. The engine joins trials into the history of a
  * stack, and removes moves to shrink a failure, so every list of moves must be a valid trial.
@@ -25,35 +25,38 @@ export interface Proposal<Move = unknown> {
   readonly kind: TrialResult['phase'];
   /** A lower rank is tried earlier. Equal ranks keep their order. */
   readonly rank: number;
-  /** The priority of its job, unless it is the next trial of an essential. The default is `planned`. */
+  /** The priority of the trial's job, unless the trial is the next trial of an essential. The default is `planned`. */
   readonly priority?: Extract<Priority, 'early' | 'planned'>;
-  /** Decides its shard, and must be equal on all machines. A trial without a key runs in the shard that proposes it. */
+  /**
+   * Decides the trial's shard, and must be equal on all machines. A trial without a key runs in the shard that proposes
+   * it.
+   */
   readonly shardKey?: string;
-  /** What a pass requires, such as "the loss of db". One tried trial is enough for all with the same text. */
+  /** What a pass requires, such as "the loss of db". One tried trial is enough for all trials with the same text. */
   readonly essential?: string | undefined;
-  /** Its fault may have no effect, even twice, without preventing a pass. */
+  /** The trial's fault may have no effect, even twice, without preventing a pass. */
   readonly mayMiss?: boolean;
-  /** Why it must not run. The report still lists it. */
+  /** Why the trial must not run. The report still lists the trial. */
   readonly exclusion?: string;
 }
 
 /** A proposal and what has become of it. */
 export interface Entry<Move = unknown> extends Proposal<Move> {
-  /** `skipped`: the outcome of another trial has made it needless. */
+  /** `skipped`: the outcome of another trial has made this trial needless. */
   readonly state: 'waiting' | 'running' | 'skipped' | 'done';
   readonly outcome: Outcome | 'not-tried';
-  /** Null until the search has reached it. */
+  /** Null until the search has reached the trial. */
   readonly detail: string | null;
   readonly evidence: string | null;
-  /** What the checks that passed have observed in its run, which it may share with other trials. */
+  /** What the checks that passed have observed in the trial's run, which the trial may share with other trials. */
   readonly checks: readonly CheckCounts[];
-  /** It has had a run without a verdict, and gets only one more. */
+  /** The trial has had a run without a verdict, and gets only one more run. */
   readonly isRetried: boolean;
-  /** It has been survived at least once, but its stack may have ended before the checks for late damage. */
+  /** The trial has been survived at least once, but its stack may have ended before the checks for late damage. */
   readonly wasSurvived?: true;
-  /** Its fault had no effect in its last run. */
+  /** The trial's fault had no effect in the trial's last run. */
   readonly hasMissed?: boolean;
-  /** Of its worst failure. */
+  /** The symptom of the trial's worst failure. */
   readonly symptom?: Symptom | undefined;
   readonly finding?: Finding | undefined;
 }
@@ -63,7 +66,7 @@ export interface Failure<Move = unknown> {
   readonly symptom: Symptom;
   /** A run that has failed in this way. */
   readonly ran: Ran;
-  /** How often this trial has run to a verdict, and how often it has failed in this way. */
+  /** How often this trial has run to a verdict, and how often the trial has failed in this way. */
   readonly runs: number;
   readonly failures: number;
   readonly isRepeated: boolean;
@@ -71,19 +74,19 @@ export interface Failure<Move = unknown> {
   readonly isDelayed: boolean;
 }
 
-/** A failure as it was first seen. `history` has all moves of its stack, and `trial` the suspected ones. */
+/** A failure as it was first seen. `history` has all moves of its stack, and `trial` the suspected moves. */
 export interface Sighting<Move = unknown> extends Pick<Failure<Move>, 'trial' | 'symptom' | 'ran' | 'isDelayed'> {
   readonly history: readonly Move[];
 }
 
 export interface FailureText extends Pick<Finding, 'title' | 'hint' | 'takesBackData' | 'isNote'> {
-  /** The start of the name of its scenario file. */
+  /** The start of the name of the failure's scenario file. */
   readonly name: string;
   /** The folder of that file, within the folder for found scenarios. */
   readonly folder?: string;
 }
 
-/** The work of a failed trial without its faults. If that fails too, `problem` replaces the finding. */
+/** The work of a failed trial without its faults. If that work fails too, `problem` replaces the finding. */
 export interface Control<Move> {
   readonly trial: readonly Move[];
   problem(detail: string): string;
@@ -91,7 +94,10 @@ export interface Control<Move> {
 
 /** How a failure is grouped with others, and reduced to its cause. */
 export interface Shrinking<Move> {
-  /** Most of its trials fail always or never, so a finding that fails only sometimes does not stand for later ones. */
+  /**
+   * Most of the phase's trials fail always or never, so a finding that fails only sometimes does not stand for later
+   * failures.
+   */
   readonly isDeterministic?: true;
   /**
    * Returns a key that is equal for failures that probably have one cause, then the keys of more general causes. A
@@ -105,11 +111,14 @@ export interface Shrinking<Move> {
   isMarginal?(failure: Pick<Failure<Move>, 'trial' | 'symptom'>): boolean;
   /** Replaces `filter`, if a move refers to its neighbour. */
   subset?(trial: readonly Move[], keeps: (at: number) => boolean): readonly Move[];
-  /** Returns milder forms of one move, each with the still milder form that must fail for it to be taken. */
+  /** Returns milder forms of one move. Each `move` is taken only if its `proof`, a still milder form, fails. */
   milder?(move: Move): readonly { readonly move: Move; readonly proof: Move }[];
-  /** Returns forms of a failed trial with more ordinary faults. The first that always fails alike is reported instead. */
+  /**
+   * Returns forms of a failed trial with more ordinary faults. The first form that always fails alike is reported
+   * instead.
+   */
   plainer?(trial: readonly Move[]): readonly (readonly Move[])[];
-  /** Returns a stronger form of a trial that has failed only after others, or null. */
+  /** Returns a stronger form of a trial that has failed only after other trials, or null. */
   amplified?(sighting: Sighting<Move>): readonly Move[] | null;
   control?(failure: Failure<Move>): Control<Move> | null;
 }
@@ -120,7 +129,7 @@ export interface Wording<Move> {
   readonly name: string;
   describe(trial: readonly Move[]): Pick<TrialResult, 'faults' | 'target' | 'description' | 'call'>;
   explain(failure: Failure<Move>): FailureText;
-  /** Returns the faults that were injected before a failure. The default is all of its trial. */
+  /** Returns the faults that were injected before a failure. The default is all faults of the failure's trial. */
   faultsOf?(failure: Failure<Move>): string;
   /** Returns the lines that introduce newly planned trials. */
   announce(added: readonly Entry<Move>[]): readonly string[];
@@ -132,8 +141,8 @@ export interface Wording<Move> {
 /** What a phase could not test. Each text includes its remedy. */
 export interface Limits {
   /**
-   * `not-covered` is a reason against a pass, `untested` is what the phase cannot see or fail, and `caveat` is what it
-   * has left out or cannot decide.
+   * `not-covered` is a reason against a pass, `untested` is what the phase cannot see or fail, and `caveat` is what the
+   * phase has left out or cannot decide.
    */
   readonly qualifiers: readonly Qualifier[];
   /** What the user must answer before the search can pass. */
@@ -143,47 +152,54 @@ export interface Limits {
 
 /** The members of a phase itself plan its trials. */
 interface CommonPhase<Move> {
-  /** A pass requires none of its trials, and a trial without a verdict counts as not tried. */
+  /** A pass requires none of the phase's trials, and a trial without a verdict counts as not tried. */
   readonly isLenient?: true;
   readonly shrinking: Shrinking<Move>;
   readonly wording: Wording<Move>;
-  /** Is called with each run of the search, also those of other phases. */
+  /** Is called with each run of the search, also the runs of other phases. */
   observe?(ran: Ran): void;
   limits?(entries: readonly Entry<Move>[]): Limits;
   termsOf(move: Move): Terms;
   scriptOf(trial: readonly Move[]): Script;
-  /** Estimates its duration, without the start and the end of its stack. */
+  /** Estimates the trial's duration, without the start and the end of its stack. */
   expectedMs(trial: readonly Move[]): number;
-  /** Returns why a trial that has not passed makes another one needless, or null. */
+  /** Returns why a trial that has not passed makes another trial needless, or null. */
   supersedes(done: Entry<Move>, trial: readonly Move[]): string | null;
 }
 
-/** Its trials are known before their stack starts, so several stacks can run side by side. */
+/** A phase whose trials are known before their stack starts, so several stacks can run side by side. */
 export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
   readonly type: 'batch';
   /** Is called at the start, and whenever a run has shown another link. Resolves to the new trials. */
   propose(topology: ReportedTopology): Promise<readonly Proposal<Move>[]>;
-  /** Returns a trial for the time that the planned ones leave, or null. */
+  /** Returns a trial for the time that the planned trials leave, or null. */
   improvise(entries: readonly Entry<Move>[], leftMs: number): Proposal<Move> | null;
   /** Chooses the trials for one stack. */
   batchOf(queue: Queue<Move>, leftMs: number): readonly Entry<Move>[];
-  /** Whether its stack should wait for late harm. */
+  /** Whether the trial's stack should wait for late harm. */
   isLong(entry: Entry<Move>): boolean;
-  /** Whether it may end before the probes have noticed it. */
+  /** Whether the trial may end before the probes have noticed the trial. */
   isShort(entry: Entry<Move>): boolean;
   /** Returns from how many of these trials the run has recovered, by this time or at all. */
   completedIn(ran: Pick<Ran, 'result'>, batch: readonly Entry<Move>[], byMs?: number): number;
-  /** Returns the election sequences that have not run yet. The search says so if it has no time for them. */
+  /**
+   * Returns the election sequences that have not run yet. The search says so if no time is left for these sequences.
+   */
   unrunSequences?(waiting: readonly Entry<Move>[]): readonly Entry<Move>[];
   /** Returns the trial as this seed varies it, or null if its steps do not depend on a seed. */
   withSeed?(trial: readonly Move[], seed: number): readonly Move[] | null;
-  /** Narrows the moves that may have caused the failure of a run. Null if it is the last trial that has begun. */
+  /**
+   * Narrows the moves that may have caused the failure of a run. Null if the suspect is the last trial that has begun.
+   */
   suspectsIn?(ran: Ran, symptom: Symptom, batch: readonly Entry<Move>[]): Suspects<Move> | null;
   /** Once a power failure has kept a process from starting: returns the moves with which a waiting trial runs. */
   pastCrash?(entry: Entry<Move>): readonly Move[];
-  /** From then on: returns the trial that takes up a failed one, or null. `hasCrashed`: it has ended in such a crash. */
+  /**
+   * From then on: returns the trial that takes up a failed trial, or null. `hasCrashed`: the failed trial has ended in
+   * such a crash.
+   */
   rerunOf?(failed: Entry<Move>, hasCrashed: boolean): Proposal<Move> | null;
-  /** Whether it may start without idle CPU time although it is not essential. */
+  /** Whether the trial may start without idle CPU time although it is not essential. */
   mostlyWaits?(entry: Entry<Move>): boolean;
 }
 
@@ -196,25 +212,31 @@ export interface Queue<Move> {
   readonly running: readonly (readonly Entry<Move>[])[];
 }
 
-/** It learns its trials from a running stack, which serves trial after trial until a check fails. */
+/** A phase that learns its trials from a running stack, which serves trial after trial until a check fails. */
 export interface LivePhase<Move = unknown> extends CommonPhase<Move> {
   readonly type: 'live';
-  /** The calls of a run without faults. Null until they are known. */
+  /** The calls of a run without faults. Null until the calls are known. */
   readonly sequence: CallSequence | null;
   /** Is called at the start of each stack. Resolves to the new trials. */
   learn(stack: LiveStack): Promise<readonly Proposal<Move>[]>;
-  /** Looks for further trials, which takes `watchMs`. Is called once, after the essential trials. A pass requires it. */
+  /**
+   * Looks for further trials, which takes `watchMs`. Is called once, after the essential trials. A pass requires the
+   * watch.
+   */
   watch?(stack: LiveStack): Promise<readonly Proposal<Move>[]>;
   readonly watchMs: number;
   /** What `watch` looks for. */
   readonly watchName: string;
-  /** With `sharesWait`, it does not wait for the application to repair its data. */
+  /** With `sharesWait`, the method does not wait for the application to repair its data. */
   perform(stack: LiveStack, trial: readonly Move[], sharesWait?: boolean): Promise<Performed<Move>>;
-  /** Whether a trial may run while earlier ones wait for their repairs. */
+  /** Whether a trial may run while earlier trials wait for their repairs. */
   canShareWait?(trial: readonly Move[]): boolean;
-  /** Whether the current stack should also serve the trials that are not essential, so that it is watched for longer. */
+  /**
+   * Whether the current stack should also serve the trials that are not essential, so that the stack is watched for
+   * longer.
+   */
   needsStack?(): boolean;
-  /** Waits once for all pending trials, for up to `watchMs`. Resolves to whether their results stand. */
+  /** Waits once for all pending trials, for up to `watchMs`. Resolves to whether the trials' results stand. */
   settle?(stack: LiveStack, isRepeatable: boolean): Promise<boolean>;
   /** Estimates how long a stack takes after these moves, to watch and check for late damage. */
   closingMs(history: readonly Move[]): number;
@@ -226,7 +248,7 @@ export interface Performed<Move> {
   readonly detail: string;
   /** A violation that leaves the stack usable, so that the trial is repeated there. */
   readonly violation?: CheckReport;
-  /** This result, or an earlier one, is provisional until `settle`. */
+  /** This result, or an earlier result, is provisional until `settle`. */
   readonly isPending?: boolean;
   readonly followUps: readonly Proposal<Move>[];
 }

@@ -1,7 +1,7 @@
 /**
- * Runs trials, each as `clusterctl chaos run` in a child process. A found scenario therefore runs later exactly as it
- * did here, and the checkers of one trial cannot delay the probes of another. Only a stack that a phase drives runs
- * in this process.
+ * Runs trials, each as `clusterctl chaos run` in a child process. A found scenario therefore runs later exactly as the
+ * scenario did here, and the checkers of one trial cannot delay the probes of another trial. Only a stack that a phase
+ * drives runs in this process.
  */
 
 import { spawn } from 'node:child_process';
@@ -48,13 +48,13 @@ export interface LabOptions {
   readonly seed: number;
   /** How many clusters run at once. Null: as many as leave the processors some idle time. */
   readonly jobs: number | null;
-  /** Each run gets a folder in this one. */
+  /** Each run gets a folder in this folder. */
   readonly folder: string;
   /** Whether the evidence of a run that has passed is kept, too. */
   readonly keepsAll: boolean;
   readonly interrupted: AbortSignal;
   readonly policy: WarningPolicy;
-  /** Gets the line of each different warning and hint of the runs once, as soon as a run prints it. */
+  /** Gets the line of each different warning and hint of the runs once, as soon as a run prints the line. */
   readonly warn: (line: string) => void;
 }
 
@@ -66,7 +66,7 @@ interface Stack {
   readonly folder: string;
   readonly file: string;
   readonly signal: AbortSignal;
-  /** The results of the trials that have failed without ending it. */
+  /** The results of the trials that have failed without ending the run. */
   readonly failures: ScenarioResult[];
   textOf(script: Script): string;
 }
@@ -74,13 +74,13 @@ interface Stack {
 export class ProcessLab implements Lab {
   readonly slots: Slots;
   readonly violations = new Violations();
-  /** What `qualify` has got. It may have duplicates. */
+  /** What `qualify` has got. The list may have duplicates. */
   readonly qualifiers: Qualifier[] = [];
   subject: Subject;
   readonly #options: LabOptions;
   readonly #deadline: Deadline;
   readonly #warnings = new Set<string>();
-  /** Those of the lines that the runs without faults have printed. */
+  /** The shapes of the lines that the runs without faults have printed. */
   readonly #usualShapes = new Set<string>();
   #runs = 0;
   #sweeps = 0;
@@ -98,7 +98,7 @@ export class ProcessLab implements Lab {
     return harmful.length === 0 ? null : endedText(harmful);
   }
 
-  /** Adds a qualifier to the list of the search, and shows it once. A harmful warning may end all runs. */
+  /** Adds a qualifier to the list of the search, and shows the qualifier once. A harmful warning may end all runs. */
   qualify(item: Qualifier): void {
     const { policy, warn } = this.#options;
     this.qualifiers.push(item);
@@ -113,7 +113,10 @@ export class ProcessLab implements Lab {
     return this.slots.room();
   }
 
-  /** After an interruption, a run may go on stopping while the search writes its report. It keeps this process alive. */
+  /**
+   * After an interruption, a run may go on stopping while the search writes its report. That run keeps this process
+   * alive.
+   */
   run(script: Script, purpose: Purpose, drive?: Drive, onCutOff?: OnCutOff): Promise<Ran | null> {
     return this.slots.use(async () => {
       const running = this.#run(script, purpose, drive, onCutOff);
@@ -233,7 +236,7 @@ export class ProcessLab implements Lab {
       ...trialFlags(this.#options.policy),
       ...unwrittenFlags(this.subject),
     ];
-    // The run masks the passwords in its scenario, unless it is stopped before it has read the file.
+    // The run masks the passwords in its scenario, unless the run is stopped before reading the file.
     const take = (item: Qualifier) => {
       if (!script.isLenient || rowOf(item.code).isHarmful) this.#qualifyTrial(item, file);
     };
@@ -247,7 +250,8 @@ export class ProcessLab implements Lab {
     take: (item: Qualifier) => void,
   ): Promise<ScenarioResult | null> {
     const handover = pipeHandover();
-    // In our process group, a run would get Ctrl-C twice, and take that for an order to exit without cleaning up.
+    // In our process group, a run would get Ctrl-C twice, and take the second Ctrl-C for an order to exit without
+    // cleaning up.
     const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...flags, '--', file]), {
       env: { ...process.env, ...handover.env },
       detached: true,
@@ -260,7 +264,7 @@ export class ProcessLab implements Lab {
       relayQualifiers(child.stderr, take),
       once(child, 'close'),
     ]).finally(() => interrupted.removeEventListener('abort', stop));
-    const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
+    const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this program printed the output
     if (result !== undefined || interrupted.aborted) return result ?? null;
     throw new Error(
       `the process of a trial exited with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim() || 'if memory ran out, lower --jobs'}`,
@@ -273,7 +277,10 @@ export class ProcessLab implements Lab {
   }
 }
 
-/** Takes the qualifiers of a run while the run still waits, as for a port. Resolves to the rest of its errors. */
+/**
+ * Takes the qualifiers of a run while the run still waits, as for a port. Resolves to the rest of the run's standard
+ * error.
+ */
 async function relayQualifiers(errors: Readable, take: (item: Qualifier) => void): Promise<string> {
   const lines: string[] = [];
   for await (const line of createInterface({ input: errors })) {
@@ -300,7 +307,7 @@ export function unwrittenFlags({ flags: { formation } }: Subject): readonly stri
   return flagWords({ etcd: null, members: null, procfile: null, formation });
 }
 
-/** Only a polled probe can show a recovery. Without one, the default of a scenario applies. */
+/** Only a polled probe can show a recovery. Without a polled probe, the default of a scenario applies. */
 function settleMsOf(scenario: Scenario, purpose: Purpose): number | undefined {
   if (judgesInTheEnd(scenario) || !scenario.probes.some(({ type }) => type === 'polled')) return undefined;
   return purpose === 'trial' ? 0 : lateHarmMs;

@@ -1,4 +1,4 @@
-/** Follows who calls whom in all runs of a search, and says what its faults do not reach. Pure. */
+/** Follows who calls whom in all runs of a search, and says what the search's faults do not reach. Pure. */
 
 import { listed } from '../../base/english.ts';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
@@ -135,7 +135,7 @@ export function reachBlockers(topology: ReportedTopology, explore: ExplorePlan):
   return missed.length === 0 ? [] : [qualifier('not-covered', `no faults on ${listed(missed, 'and')}`)];
 }
 
-/** A search of nothing but the calls of atomic actions can pass although they do not use every service. */
+/** A search of nothing but the calls of atomic actions can pass although the actions do not use every service. */
 export function unusedServices(scenario: Scenario, topology: ReportedTopology): readonly string[] {
   const isAtomic = triesOnlyCalls(scenario) && scenario.actions.every(({ atomic }) => atomic !== null);
   return isAtomic && topology.calls.length > 0 ? uncalledServices(topology, scenario.explore) : [];

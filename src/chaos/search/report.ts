@@ -39,7 +39,7 @@ const style = `
 .aims .failed{background:var(--gap)}.aims .passed code{color:var(--ink)}.aims b{display:inline-block;width:1.4em;text-align:center}
 `;
 
-/** The page links to the evidence of runs, whose folders are beside it. */
+/** The page links to the evidence of runs, whose folders are beside the page. */
 export function explorationHtml(result: Exploration): string {
   const { project, outcome, seed, learned, summary, findings, trials } = result;
   const qualifiers = warningsAndHints(result);
@@ -169,13 +169,13 @@ export function explorationMarkdown(result: Exploration): string {
   return `### chaos explore: ${outcome}\n\n${text.replace(/^/gm, '    ')}\n`;
 }
 
-/** Returns the last lines of the processes if the run without faults has not passed, and no finding explains that. */
+/** Returns the last lines of the processes if the run without faults has not passed, and no finding explains why. */
 export function baselineLines({ scenarios: [baseline], findings }: Exploration): readonly string[] {
   if (findings.length > 0) return [];
   return (baseline?.output ?? []).flatMap((log) => [`${outputTitle(log)}:`, ...log.lines.map((line) => `    ${line}`)]);
 }
 
-/** Lists the inconclusive trials, except those that the summary counts or the closing lines name. */
+/** Lists the inconclusive trials, except the trials that the summary counts or the closing lines name. */
 export function inconclusiveLines({ trials, findings }: Pick<Exploration, 'trials' | 'findings'>): readonly string[] {
   const unconfirmed = findings.flatMap(({ outcome, file }) => (outcome === 'inconclusive' ? file : []));
   return trials.flatMap(({ outcome, faults, detail, finding }) =>
@@ -185,7 +185,7 @@ export function inconclusiveLines({ trials, findings }: Pick<Exploration, 'trial
   );
 }
 
-/** Explains the worst failure again, because the progress and the gaps have pushed it off the screen. */
+/** Explains the worst failure again, because the progress and the gaps have pushed that failure off the screen. */
 export function failureLines({ findings }: Pick<Exploration, 'findings'>): readonly string[] {
   const finding = findings.find(({ outcome }) => outcome === 'failed');
   return finding === undefined ? [] : ['', `Failure: ${finding.title}`, ...detailLines(finding)];

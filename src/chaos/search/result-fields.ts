@@ -25,7 +25,7 @@ interface Searched {
   readonly shard: Shard | undefined;
   /** What has ended the search before its deadline. */
   readonly stops: readonly string[];
-  /** They come before those of the phases. */
+  /** These qualifiers come before the qualifiers of the phases. */
   readonly qualifiers: readonly Qualifier[];
   readonly policy: WarningPolicy;
 }
@@ -97,7 +97,7 @@ function withOtherTrials({ finding, trials }: Readonly<FindingRecord>, drivers: 
   const own = drivers.flatMap(({ phase, ledger }) =>
     ledger.entries.flatMap((entry) => (trials.has(entry) ? phase.wording.describe(entry.trial).faults : [])),
   );
-  // A finding that has only one trial is that trial, whatever shrinking has made of its faults.
+  // A finding that has only one trial is that trial, whatever shrinking has made of the trial's faults.
   const others = own.length < 2 ? [] : own.filter((faults) => faults !== finding.faults);
   return others.length === 0 ? finding : { ...finding, otherTrials: [...new Set(others)] };
 }

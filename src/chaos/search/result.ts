@@ -21,9 +21,15 @@ export interface Exploration extends Totals {
   readonly project: string;
   /** What qualifies the outcome. */
   readonly qualifiers: readonly Qualifier[];
-  /** The texts of `out-of-reach` and `untested`, such as servers that no fault reaches. Each may have several lines. */
+  /**
+   * The texts of `out-of-reach` and `untested`, such as servers that no fault reaches. Each text may have several
+   * lines.
+   */
   readonly gaps: readonly string[];
-  /** The texts of `caveat`, such as what the check `atomic` has left out, and the default answers that it has used. */
+  /**
+   * The texts of `caveat`, such as what the check `atomic` has left out, and the default answers that the check has
+   * used.
+   */
   readonly caveats: readonly string[];
   readonly outcome: Outcome;
   readonly seed: number;
@@ -36,7 +42,7 @@ export interface Exploration extends Totals {
   readonly extent: Extent;
   /** Absent if the search has ended with its first run. */
   readonly timeSpent?: readonly TimeSpent[];
-  /** A `--for` that should be enough for the essential trials. Present only if this one was not. */
+  /** A `--for` that should be enough for the essential trials. Present only if the given `--for` was not. */
   readonly enoughMs?: number;
   /** The run without faults, and a failed run for each finding. */
   readonly scenarios: readonly ScenarioResult[];
@@ -44,7 +50,7 @@ export interface Exploration extends Totals {
   readonly findings: readonly Finding[];
   /** The failures that do not change the outcome. Absent if there are none. */
   readonly notes?: readonly Finding[];
-  /** The differences that only the user can decide. Any of them prevents a pass. Absent if there are none. */
+  /** The differences that only the user can decide. Any question prevents a pass. Absent if there are none. */
   readonly questions?: readonly Question[];
   readonly trials: readonly TrialResult[];
   /** The calls of each action without faults. */
@@ -68,13 +74,13 @@ export interface Finding extends Explanation {
   readonly isNote?: true;
   /** An earlier search has written `file`. */
   readonly isKnown?: true;
-  /** The calls of the action, if the faults were at its calls. */
+  /** The calls of the action, if the faults were at the action's calls. */
   readonly calls?: CallSequence;
   readonly race?: Race;
   readonly writes?: WriteComparison;
   /** The key or the flags with which `writes` would pass. */
   readonly accept?: string;
-  /** The scenario that shows it. */
+  /** The scenario that shows the finding. */
   readonly file: string;
   readonly evidence: string | null;
 }
@@ -107,18 +113,21 @@ export interface TrialResult {
   readonly detail: string;
   readonly evidence: string | null;
   readonly checks: readonly CheckCounts[];
-  /** The targets of the writes that its fault has left out, if any. */
+  /** The targets of the writes that the trial's fault has left out, if any. */
   readonly missing?: readonly string[];
-  /** The file of the finding that its failure belongs to. */
+  /** The file of the finding that the trial's failure belongs to. */
   readonly finding: string | null;
 }
 
-/** Where the scenarios of some notes go, within the folder for found scenarios. `chaos run` of that folder skips them. */
+/**
+ * Where the scenarios of some notes go, within the folder for found scenarios. `chaos run` of that folder skips these
+ * scenarios.
+ */
 export const notesFolder = 'notes';
 
 export const trialMarks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
 
-/** Returns the list together with the released fields that are made from it. */
+/** Returns the list together with the released fields that are made from the list. */
 export function qualifierFields(
   qualifiers: readonly Qualifier[],
 ): Pick<Exploration, 'qualifiers' | 'gaps' | 'caveats'> {
@@ -154,7 +163,9 @@ export function learnedText(topology: Topology): string {
     : [...calls, ...etcdUseClauses(topology)].join('; ');
 }
 
-/** Returns the suites for JUnit. The first has the search as a whole, and each planned trial that was survived. */
+/**
+ * Returns the suites for JUnit. The first suite has the search as a whole, and each planned trial that was survived.
+ */
 export function suitesOf({
   scenarios: [first, ...found],
   trials,

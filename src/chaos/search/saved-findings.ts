@@ -66,7 +66,10 @@ export class SavedFindings {
     return same?.file ?? this.#replayed.get(failure);
   }
 
-  /** Runs the scenarios with the same cause but other steps, because their bug may have been fixed since. */
+  /**
+   * Runs the scenarios with the same cause but other steps, because the bug of those scenarios may have been fixed
+   * since.
+   */
   async replay(failure: Failure, phase: Phase, run: Replay): Promise<void> {
     const { actions, setup } = this.#subject.scenario;
     // Releases up to 0.10.0 have written the key of the phase also for a crash.

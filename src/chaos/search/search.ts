@@ -1,4 +1,4 @@
-/** A search, and how each kind of phase joins it. */
+/** A search, and how each kind of phase joins the search. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Qualifier } from '../../base/qualifier.ts';
@@ -19,7 +19,7 @@ export interface SearchRequest extends LabOptions {
   readonly forMs: number;
   /** The folder for the scenarios that are found. */
   readonly out: string;
-  /** The warnings about the servers that the settings name. They have not been shown yet. */
+  /** The warnings about the servers that the settings name. The warnings have not been shown yet. */
   readonly ofConfiguredHosts: readonly Qualifier[];
   readonly findingsMax?: number | undefined;
   readonly shard?: Shard | undefined;
@@ -58,7 +58,7 @@ export interface PhaseKind {
   ownsPattern?(pattern: string, scenario: Scenario): boolean;
   /** Whether such a pattern deserves a warning if it matches no planned trial. */
   mustMatch?(pattern: string, key: 'only' | 'except'): boolean;
-  /** Finds the patterns that match nothing. `isOtherwiseValid` is true for those of other kinds. */
+  /** Finds the patterns that match nothing. `isOtherwiseValid` is true for the patterns of other kinds. */
   complaints?(search: Search, isOtherwiseValid: (pattern: string) => boolean): Iterable<Complaint>;
   /** Resolves to why the whole search is pointless, or null. */
   obstacle?(search: Search): Promise<string | null>;

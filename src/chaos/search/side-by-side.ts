@@ -66,7 +66,7 @@ async function runPair(lab: Lab): Promise<readonly Ran[]> {
   return runs.filter((ran) => ran !== null);
 }
 
-/** So short a run may leave a check with too little evidence, so it need not have passed. */
+/** So short a run may leave a check with too little evidence, so the run need not have passed. */
 function hasWorked({ result }: Ran): boolean {
   const hasRecovered = result.steps.some(({ until, outcome }) => until === 'recovered' && outcome === 'passed');
   return hasRecovered && result.outcome !== 'failed';

@@ -1,7 +1,8 @@
 /**
  * Decides which symptoms of one run each get a finding. Pure.
  *
- * The first symptom does, because it is the likeliest cause of the others. So does wrong data, whatever else has failed.
+ * The first symptom does, because it is the likeliest cause of the other symptoms. So does wrong data, whatever else
+ * has failed.
  *
  *   the run has                              findings
  *   a crash, and no recovery                 the crash

@@ -25,7 +25,7 @@ import { holdOf, longFactor } from './timing.ts';
 
 export interface Subject extends ScenarioFile {
   readonly flags: ClusterFlags;
-  /** It comes from `--action`, so its file does not exist. */
+  /** The subject comes from `--action`, so its file does not exist. */
   readonly isFromFlags?: boolean;
   /** Used unless the file has this key. */
   readonly awaitCalls?: Scenario['awaitCalls'];
@@ -37,9 +37,9 @@ export interface Subject extends ScenarioFile {
   readonly raftLimitMs?: number | undefined;
   /** A cluster is under test, so a workload gets `electionReads` unless the file has that key. */
   readonly testsCluster?: boolean;
-  /** The terms of its leaders are unconfirmed, so the checks of terms are not added. */
+  /** The terms of the cluster's leaders are unconfirmed, so the checks of terms are not added. */
   readonly infersTerms?: boolean;
-  /** Present once the store has broken the consistency of the file: the one that still holds. */
+  /** Present once the store has broken the consistency of the file: the consistency that still holds. */
   readonly consistency?: Script['consistency'];
 }
 
@@ -54,11 +54,14 @@ export interface Additions extends Script {
   readonly rounds?: number | undefined;
 }
 
-/** The limit of a probe that is made from a ready check. It leaves time for an election and a few retries. */
+/** The limit of a probe that is made from a ready check. The limit leaves time for an election and a few retries. */
 const readyOutage = '< 10s';
 const layout = { lineWidth: 0 } as const;
 
-/** Adds the flags to the scenario and, if it has no probes, one for each ready check. The error lists the problems. */
+/**
+ * Adds the flags to the scenario and, if the scenario has no probes, a probe for each ready check. The error lists the
+ * problems.
+ */
 export function completed(given: Subject, plan: RunPlan | null): Result<Subject, readonly string[]> {
   const { file, scenario, flags } = given;
   const document = documentOf(given.text);
@@ -214,7 +217,10 @@ export function consistencyOf({ load }: Scenario): Script['consistency'] {
   return load.type === 'workload' ? load.plan.guarantees.consistency : undefined;
 }
 
-/** Most trials cause no failover, so none requires one. The search as a whole does, through its essential trials. */
+/**
+ * Most trials cause no failover, so no trial requires a failover. The search as a whole does, through its essential
+ * trials.
+ */
 function addRaftChecks(document: Document, { expect }: Scenario, raftLimitMs: number | undefined): void {
   const limitMs = document.hasIn(['expect', 'failover']) ? expect.failoverMs : raftLimitMs;
   if (limitMs !== undefined) {
@@ -242,7 +248,7 @@ function addProgressCheck(document: Document, { expect }: Scenario, raftLimitMs:
   document.setIn(['expect', 'progress'], document.createNode(progress, { flow: true }));
 }
 
-/** A sequence gets a line for each of its steps, also for those in a group. */
+/** A sequence gets a line for each of its steps, also for the steps in a group. */
 function stepNode(document: Document, step: WrittenStep | string, isOneLine: boolean, isInSequence = false): Node {
   const entries = typeof step === 'string' ? [] : Object.entries(step);
   const isSequence = (inner: WrittenStep | string) => typeof inner !== 'string' && 'sequence' in inner;

@@ -14,7 +14,7 @@ export const notReached = 'the search ended first';
 export const notChecked = 'survived, but its stack ended before the final checks';
 const namesMax = 3;
 
-/** Which `--for` a search needs. Each is absent if the time was enough, or was not what has ended the search. */
+/** Which `--for` a search needs. Each field is absent if the time was enough, or was not what has ended the search. */
 export interface TimeAdvice extends Pick<Exploration, 'enoughMs'> {
   readonly ofEssentials?: string | undefined;
   readonly ofSequences?: string | undefined;

@@ -5,14 +5,14 @@ import { type CheckResult, concernOf, type FaultPeriod, type ScenarioResult, spa
 import { comparisonKey } from '../result/write-comparison.ts';
 import { shapeOf } from './log-excerpts.ts';
 
-/** In the order in which one tends to cause the next. */
+/** In the order in which one type tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
 /** The worst first. `file-limit` is an exit under `limit --files`. */
 const severities = ['wrong-data', 'crash', 'no-progress', 'file-limit'] as const;
 export type Severity = (typeof severities)[number];
 /** How many leading words identify a forbidden line. Later words tend to be data. */
 const lineWords = 5;
-/** How many last words of a crash tell its cause from others. */
+/** How many last words of a crash tell its cause from other causes. */
 const errorWords = 6;
 /** How long after its cause an exit may be noticed. */
 const exitDelayMs = 500;
@@ -36,7 +36,9 @@ export interface Symptom
   readonly detail: string;
   /** The process that has crashed, if any. */
   readonly process?: string;
-  /** The words of a crash's error. They are equal for crashes with one cause. Absent if the output has no error. */
+  /**
+   * The words of a crash's error. The words are equal for crashes with one cause. Absent if the output has no error.
+   */
   readonly error?: string;
   /** The process has crashed while it started after a power failure. */
   readonly isAfterPowerFailure?: true;
@@ -45,8 +47,8 @@ export interface Symptom
 }
 
 /**
- * Returns the symptoms, the likeliest cause of the others first. `usualShapes` has the `shapeOf` each line of the run
- * without faults. Such a line is not the error of a crash.
+ * Returns the symptoms, the likeliest cause of the other symptoms first. `usualShapes` has the `shapeOf` each line of
+ * the run without faults. Such a line is not the error of a crash.
  */
 export function symptomsOf(result: ScenarioResult, usualShapes: ReadonlySet<string> = new Set()): readonly Symptom[] {
   const { checks, steps, topology, faults = [] } = result;
@@ -118,7 +120,8 @@ function symptomOf(
     lacks = '',
   } = result;
   const name = result.subject ?? 'app';
-  // An expectation is polled, so it concerns progress. But one that ends with a wrong response has seen wrong data.
+  // An expectation is polled, so it concerns progress. But an expectation that ends with a wrong response has seen
+  // wrong data.
   const isWrong = failure?.type === 'wrong' || (code !== null && concernOf({ kind, subject: name, code }) === 'safety');
   const symptom = (type: Symptom['type'], subject: string, says: string, key = says): Symptom => ({
     type,
@@ -183,7 +186,7 @@ export function isSameFailure(a: Symptom, b: Symptom): boolean {
   return a.key === b.key && (a.error === undefined || b.error === undefined || a.error === b.error);
 }
 
-/** Returns the last words of a crash, without numbers, addresses and paths. They stand in for an `error`. */
+/** Returns the last words of a crash, without numbers, addresses and paths. The words stand in for an `error`. */
 export function crashWords({ detail }: Symptom): readonly string[] {
   const words = detail.split(/\s+/).filter((word) => /^[\p{L}-]+[:,.]?$/u.test(word));
   return words.slice(-errorWords);
@@ -194,7 +197,7 @@ export function sightingText({ type, subject, detail }: Symptom, faults: string)
   return `${faults || 'before any fault'}: ${type === 'crash' ? '' : `${subject}: `}${detail}`;
 }
 
-/** Returns when a broken promise was complete, as with the read that was stale. Infinity if that is unknown. */
+/** Returns when a broken promise was complete, as with the read that was stale. Infinity if that time is unknown. */
 export function decidedMs(symptom: Pick<Symptom, 'type' | 'when'> | undefined): number {
   return (symptom?.type === 'promise' ? symptom.when?.toMs : undefined) ?? Number.POSITIVE_INFINITY;
 }

@@ -33,8 +33,8 @@ function enoughMsOf(drivers: readonly Driver[], deadline: Deadline, moreMs = 0):
 }
 
 /**
- * Says that the waiting sequences cannot end in time with `jobs` stacks at once. Returns null if they can, and in the
- * second half of the search, when its last lines will soon say so.
+ * Says that the waiting sequences cannot end in time with `jobs` stacks at once. Returns null if the sequences can, and
+ * in the second half of the search, when the search's last lines will soon say so.
  */
 export function crowdedText(drivers: readonly Driver[], deadline: Deadline, jobs: number): string | null {
   const neededMs = sequencesMs(drivers) / jobs;

@@ -1,4 +1,6 @@
-/** How the qualifiers of a trial get from its process to the search, and what they mean there. Pure. */
+/**
+ * How the qualifiers of a trial get from its process to the search, and what the qualifiers mean for the search. Pure.
+ */
 import { parseObject } from '../../base/json-check.ts';
 import { isQualifierCode, type Qualifier, qualifier, rowOf, type WarningPolicy } from '../../base/qualifier.ts';
 
@@ -22,8 +24,8 @@ export function parseQualifierRecord(line: string): Qualifier | null {
 
 /**
  * Returns what a qualifier of the trial in `file` means for the search. A qualifier with a place in that file is left
- * out unless it is harmful: lint has reported on the user's own file, and the steps are generated. The user cannot
- * change their timing either.
+ * out unless the qualifier is harmful: lint has reported on the user's own file, and the steps are generated. The user
+ * cannot change the timing of the steps either.
  */
 export function trialQualifier(item: Qualifier, file: string): Qualifier | null {
   const { code, text, place } = item;

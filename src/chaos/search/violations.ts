@@ -3,7 +3,8 @@
  *
  * The lab records each run here, whatever the run was for. Code that shows a failure to the user marks its run as
  * reported. A failure that is left over prevents a pass, so a new kind of run cannot lose a violation. For example, the
- * run that lists file calls is not a trial, and nothing repeats it. If it loses a write, the search is inconclusive.
+ * run that lists file calls is not a trial, and nothing repeats that run. If that run loses a write, the search is
+ * inconclusive.
  */
 import type { Purpose, Ran } from './lab.ts';
 import type { Finding } from './result.ts';
@@ -36,7 +37,7 @@ export class Violations {
     return violationTexts(violationsOf(runs));
   }
 
-  /** Describes the failed checks that nothing else reports, each once. Any of them prevents a pass. */
+  /** Describes the failed checks that nothing else reports, each once. Any such check prevents a pass. */
   unreported(findings: Findings): readonly string[] {
     const reported = [...this.#reportedRuns].flatMap(({ symptoms }) => sightedSymptoms(symptoms));
     const repeatsReported = ({ symptoms }: Ran) =>

@@ -29,7 +29,7 @@ interface FindingOptions {
   readonly out: string;
   /** The run without faults. */
   readonly baseline: Ran;
-  /** The scenario that an earlier search has written for this failure. No other is written then. */
+  /** The scenario that an earlier search has written for this failure. No other scenario is written then. */
   readonly knownFile: string | undefined;
   /** The last form of this finding, whose scenario is replaced. */
   readonly previous: Finding | undefined;
@@ -41,7 +41,7 @@ export function writeFinding(
   { subject, redactor, out, baseline, knownFile: sameFile, previous }: FindingOptions,
 ): Redacted<Finding> {
   const folder = join(out, phase.wording.explain(failure).folder ?? '');
-  // Repetitions can show that a note needs no fault, which makes it a finding.
+  // Repetitions can show that a note needs no fault, which makes the note a finding.
   const kept =
     previous !== undefined && dirname(previous.file) === dirname(join(folder, 'file')) ? previous : undefined;
   if (previous !== undefined && kept === undefined) removeScenario(previous);
@@ -77,9 +77,9 @@ export function removeScenario({ file, isKnown }: Finding): void {
 }
 
 /**
- * Returns how often a scenario that fails only sometimes must pass, so that luck explains that in under 5% of the cases.
- * A missing repetition counts as passed, so a failure that was seen once gets 8 rounds. A marginal failure counts as
- * having passed at least once, because its repetitions ran beside other trials and a replay runs alone.
+ * Returns how often a scenario that fails only sometimes must pass, so that luck explains the passes in under 5% of the
+ * cases. A missing repetition counts as passed, so a failure that was seen once gets 8 rounds. A marginal failure
+ * counts as having passed at least once, because its repetitions ran beside other trials and a replay runs alone.
  */
 export function roundsFor(failure: Failure, { shrinking }: Phase): number | undefined {
   const runs = Math.max(failure.runs, runsWanted);
