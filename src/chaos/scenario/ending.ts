@@ -5,7 +5,10 @@ import type { Scenario, Step } from './scenario.ts';
 /** A last fault without `for` is kept this much longer than a probe may be down, and at most for `holdMaxMs`. */
 const beyondMs = 3_000;
 const holdMaxMs = 60_000;
-/** No write succeeds during `stale-primary`, and its harm shows after the heal. So it is kept only until clients have connected again. */
+/**
+ * No write succeeds during `stale-primary`, and the fault's harm shows after the heal. So the fault is kept only until
+ * clients have connected again.
+ */
 export const staleWindowMs = 3_000;
 /** Most clients try to connect again within the first of these times. */
 const settleMinMs = 5_000;

@@ -1,4 +1,4 @@
-/** Checks the steps that are about single members of a Raft, and the faults that use their names. Pure. */
+/** Checks the steps that are about single members of a Raft, and the faults that use the members' names. Pure. */
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { namesOf } from '../../faults/model/link-resolver.ts';
 import { faultProblem } from '../../faults/planning/dry-run.ts';

@@ -59,7 +59,7 @@ const operationsOf: Readonly<Partial<Record<PromiseName | 'writeGap', readonly (
   locks: ['locks'],
 };
 
-/** Returns a complaint for each such place. */
+/** Returns a complaint for each reference to something that the run will not have. */
 export function referenceComplaints(scenario: Scenario, scope: Scope): readonly Complaint[] {
   const { app, setup, steps, expect, actions } = scenario;
   const run =
@@ -109,7 +109,10 @@ export function checksIn({ actions, probes, setup, steps, expect }: Scenario): r
   ];
 }
 
-/** Checks headers and commands. A command may get any variable from elsewhere, except those that describe an action. */
+/**
+ * Checks headers and commands. A command may get any variable from elsewhere, except the variables that describe an
+ * action.
+ */
 function checkComplaints({ check, path }: LocatedCheck, run: Scope): readonly Complaint[] {
   if (check.type === 'http') return unknownVariables(Object.values(check.headers ?? {}).join(' '), path, run);
   const variablesIn = (text: string) => run.variablesIn(text).filter((name) => name.startsWith('CLUSTERCTL_ACTION'));
@@ -251,7 +254,7 @@ function splitAtInventoryChange({ setup, steps }: Scenario): readonly [readonly 
   return index < 0 ? [leaves, []] : [leaves.slice(0, index), leaves.slice(index)];
 }
 
-/** These are not errors, because `resume` also continues a process to which a script has sent SIGSTOP. */
+/** These complaints are not errors, because `resume` also continues a process to which a script has sent SIGSTOP. */
 function* resumeWarnings({ setup, steps }: Scenario): Generator<Complaint> {
   const pauses = (command: FaultCommand) =>
     isInjection(command) && withNestedFaults(command).some(({ type }) => type === 'pause');
@@ -308,7 +311,7 @@ export function allSteps(steps: readonly Step[]): readonly Step[] {
   return steps.flatMap((step) => [step, ...('steps' in step.action ? allSteps(step.action.steps) : [])]);
 }
 
-/** Returns the steps that have no others within them, in the order of the file. */
+/** Returns the steps that have no other steps within them, in the order of the file. */
 export function leavesOf(steps: readonly Step[]): readonly Step[] {
   return steps.flatMap((step) => ('steps' in step.action ? leavesOf(step.action.steps) : [step]));
 }

@@ -20,24 +20,24 @@ import type { NamedRoles } from './names.ts';
 
 export interface Scenario {
   readonly name: string;
-  /** Decides everything that is left to chance. Null if the file does not name one. */
+  /** Decides everything that is left to chance. Null if the file does not name a seed. */
   readonly seed: number | null;
-  /** How often `chaos run` runs it, unless it fails earlier. The default is once. */
+  /** How often `chaos run` runs the scenario, unless a round fails earlier. The default is once. */
   readonly rounds?: number;
-  /** The folder of its commands and paths, relative to the file. */
+  /** The folder of the scenario's commands and paths, relative to the file. */
   readonly cwd: string;
-  /** Whether probes are excused while faults take away what they need. */
+  /** Whether probes are excused while faults take away what the probes need. */
   readonly isFair: boolean;
   /** Present if a search has written the file, as a trial or as a finding. */
   readonly isFromSearch?: true;
   /** The processes without a ready check whose first call is awaited before a fault. `true` stands for all. */
   readonly awaitCalls: true | readonly string[];
-  /** `true` requires nothing, and observes the processes until their use of etcd is known. */
+  /** `true` requires nothing, and observes the processes until the processes' use of etcd is known. */
   readonly awaitEtcd?: true | AwaitedEtcd | undefined;
   readonly listsFileCalls?: true;
-  /** Absent if a step repeats its requests to a deposed leader until its timeout. */
+  /** Absent if a step repeats its requests to a deposed leader until the step's timeout. */
   readonly asksDeposed?: false;
-  /** Absent if the first sequence has to measure it. */
+  /** Absent if the first sequence has to measure the election timeout. */
   readonly electionTimeoutMs?: number;
   readonly policy: WarningPolicy;
   readonly explore: ExplorePlan;
@@ -50,10 +50,10 @@ export interface Scenario {
   readonly probes: readonly Probe[];
   readonly actions: readonly ActionPlan[];
   readonly steps: readonly Step[];
-  /** How long the application is watched after the last fault is over. Null leaves it to the faults. */
+  /** How long the application is watched after the last fault is over. Null leaves the time to the faults. */
   readonly settleMs: number | null;
   readonly expect: Expectations;
-  /** Returns complaints with the places in the file that they point at. */
+  /** Returns complaints with the places in the file that the complaints point at. */
   problemsOf(complaints: readonly Complaint[]): readonly Problem[];
 }
 
@@ -79,12 +79,12 @@ export interface ExplorePlan {
   readonly notData: readonly string[];
   readonly hasRaces?: true;
   readonly failsOnNotes?: true;
-  /** How long a fault lasts. Null leaves it to the limits of the scenario. */
+  /** How long a fault lasts. Null leaves the duration to the limits of the scenario. */
   readonly holdMs: number | null;
 }
 
 export interface ClusterPlan {
-  /** Null leaves it to the Procfile, or to the default. */
+  /** Null leaves the number of members to the Procfile, or to the default. */
   readonly members: number | null;
   readonly procfile: string | null;
   /** `bundled`, `system` or a path, or null for whatever the command line says. */
@@ -98,13 +98,16 @@ export interface ClusterPlan {
   /** Null leaves authentication off. */
   readonly auth: AuthPlan | null;
   readonly remote: RemotePlan;
-  /** Without the tap: whether declared clusters bypass the relay. Null: only if they do not form behind it. */
+  /**
+   * Without the tap: whether declared clusters bypass the relay. Null: only if the clusters do not form behind the
+   * relay.
+   */
   readonly realAddresses: boolean | null;
   /** How long the members and the processes of the Procfile may take to be ready. */
   readonly readyWithinMs: number;
 }
 
-/** The settings of a remote cluster. Flags may add to them. Paths are relative to the scenario. */
+/** The settings of a remote cluster. Flags may add to the settings. Paths are relative to the scenario. */
 export interface RemotePlan {
   readonly endpoints?: readonly string[] | undefined;
   readonly cacert?: string | undefined;
@@ -122,9 +125,9 @@ export interface AuthPlan {
 export interface AppPlan {
   readonly command: string;
   readonly env: Readonly<Record<string, string>>;
-  /** Whether it gets a free PORT, if `env` has none. */
+  /** Whether the application gets a free PORT, if `env` has none. */
   readonly hasPort: boolean;
-  /** The steps begin when this check passes. Null if they do not wait. */
+  /** The steps begin when this check passes. Null if the steps do not wait. */
   readonly ready: ReadySetting | null;
   readonly readyWithinMs: number;
 }
@@ -140,7 +143,7 @@ export type LoadChoice =
 /** A request or a command that makes the application do one piece of work. */
 export interface ActionPlan {
   readonly name: string;
-  /** It passes if the action reports success. */
+  /** This check passes if the action reports success. */
   readonly check: Check<string>;
   /** If false, any status below 400 is a success. */
   readonly hasStatus: boolean;
@@ -155,7 +158,10 @@ export interface ActionPlan {
 export interface Overlap {
   readonly action: string;
   readonly hasSameId: boolean;
-  /** The first run also stops renewing its lock, and the second gets this long to take it. Null if it does not. */
+  /**
+   * The first run also stops renewing its lock, and the second run gets this long to take the lock. Null if the first
+   * run keeps renewing.
+   */
   readonly stallMs: number | null;
 }
 
@@ -188,9 +194,15 @@ export interface PolledProbe {
   readonly everyMs: number;
   readonly timeoutMs: number;
   readonly limits: ProbeLimits;
-  /** Whether a wrong answer always fails the probe. If absent, it does not, but the result quotes it. */
+  /**
+   * Whether a wrong answer always fails the probe. If absent, a wrong answer does not fail the probe, but the result
+   * quotes the answer.
+   */
   readonly isInvariant?: boolean | undefined;
-  /** Processes and clusters whose loss excuses the probe in a fair scenario. Default: its process's dependencies. */
+  /**
+   * Processes and clusters whose loss excuses the probe in a fair scenario. Default: the dependencies of the probe's
+   * process.
+   */
   readonly needs?: readonly string[];
 }
 
@@ -230,14 +242,14 @@ export function isInstanceOf(process: string, name: string): boolean {
 export interface TimeSpan {
   readonly minMs: number;
   readonly maxMs: number;
-  /** Present if it is written in election timeouts. */
+  /** Present if the duration is written in election timeouts. */
   readonly text?: string;
 }
 
 export interface Step {
-  /** Its line in the file. */
+  /** The step's line in the file. */
   readonly line: number;
-  /** The keys that lead to it in the file. */
+  /** The keys that lead to the step in the file. */
   readonly path: YamlPath;
   /** When to begin, counted from the beginning of the list that the step is in. Null: when the step before is done. */
   readonly atMs: number | null;
@@ -256,16 +268,20 @@ export type Action =
       readonly time: TimeSpan | null;
       /** Probes pause from before the fault until this long after all processes are ready again. */
       readonly idleMs?: number;
-      /** The fault ends when the other members have taken over, but not before `minMs`. `time` is then its limit. */
+      /**
+       * The fault ends when the other members have taken over, but not before `minMs`. `time` is then the fault's
+       * limit.
+       */
       readonly untilFailover?: { readonly minMs: number };
-      /** The fault is `elect`, and the next steps require its victory. */
+      /** The fault is never healed. */
       readonly staysDown?: true;
+      /** The fault is `elect`, and the next steps require the candidate's victory. */
       readonly mustElect?: true;
     }
   | { readonly type: 'pause'; readonly time: TimeSpan }
   /** With `afterFaults`, the time counts from the moment when the faults with `for` are due to heal. */
   | { readonly type: 'wait'; readonly until: Milestone; readonly withinMs: number; readonly afterFaults?: true }
-  /** Runs a line for the shell. It has to exit with 0. */
+  /** Runs a line for the shell. The command has to exit with 0. */
   | { readonly type: 'run'; readonly command: string; readonly withinMs: number; readonly on?: Addressee }
   /** `line` has the arguments of `etcdctl`, in shell syntax. */
   | { readonly type: 'etcdctl'; readonly line: string; readonly withinMs: number; readonly on?: Addressee }
@@ -298,7 +314,7 @@ export type Action =
   | {
       readonly type: 'sequence';
       readonly tries: number;
-      /** It passes although it has missed its state. */
+      /** The sequence passes although it has missed its state. */
       readonly isOptional: boolean;
       /** No try can succeed on a leader that does not step down without a majority. */
       readonly needsStepDown: boolean;
@@ -311,10 +327,12 @@ export type Action =
   /** All steps at the same time. */
   | { readonly type: 'parallel'; readonly steps: readonly Step[] };
 
-/** The number of writes after which the leader has dropped from its log all that it had before them. */
+/** The number of writes after which the leader has dropped from its log all entries that it had before those writes. */
 export const pastSnapshot = 'past-snapshot';
 
-/** The members that a command can be limited to. Without one of these, it gets the endpoints of all. */
+/**
+ * The members that a command can be limited to. Without an addressee, the command gets the endpoints of all members.
+ */
 export const addressees = ['majority', 'minority', 'leader'] as const;
 export type Addressee = (typeof addressees)[number];
 
@@ -346,7 +364,7 @@ export type PromiseName = (typeof promises)[number];
 
 /** The longest time that a cluster may be without a leader. */
 export interface LeaderlessLimit {
-  /** The name of a declared cluster, or `etcd`. Null for those that the word `leader` is about. */
+  /** The name of a declared cluster, or `etcd`. Null for the clusters that the word `leader` is about. */
   readonly cluster: string | null;
   readonly limitMs: number;
 }
@@ -356,7 +374,10 @@ export type OneLeader = 'always' | 'per-term';
 
 /** What must hold in the end. */
 export interface Expectations extends StepExpectations {
-  /** True: the promise must be checked. False: it is skipped. Absent: it is checked if the load can test it. */
+  /**
+   * True: the promise must be checked. False: the promise is skipped. Absent: the promise is checked if the load can
+   * test it.
+   */
   readonly promises: ReadonlyMap<PromiseName, boolean>;
   readonly leaderless: readonly LeaderlessLimit[];
   /** Null if several members may claim to lead. */
@@ -365,7 +386,7 @@ export interface Expectations extends StepExpectations {
   readonly writeGapMs: number | null;
   /** How long a Raft without one member may take to elect a leader and accept a write. */
   readonly failoverMs?: number;
-  /** Whether the check of `failoverMs` is inconclusive unless it has observed a failover. */
+  /** Whether the check of `failoverMs` is inconclusive unless the check has observed a failover. */
   readonly requiresFailover?: boolean;
   /** No member of a Raft may campaign or lead below a term that it has led. */
   readonly hasMonotonicTerms?: true;
@@ -376,7 +397,7 @@ export interface Expectations extends StepExpectations {
 export interface ProgressLimits {
   /** How long the members of a connected majority may make no progress. */
   readonly catchUpMs: number;
-  /** How long they may be without a leader. Null for no limit. */
+  /** How long those members may be without a leader. Null for no limit. */
   readonly electionMs: number | null;
 }
 
@@ -386,7 +407,7 @@ export function isRacePattern(pattern: string): boolean {
   return pattern.trim().split(/\s+/)[0] === 'race';
 }
 
-/** Adds the races to whatever `only` has chosen, unless it chooses among them. */
+/** Adds the races to whatever `only` has chosen, unless `only` chooses among the races. */
 export function withRaces(explore: ExplorePlan): ExplorePlan {
   const { only } = explore;
   return { ...explore, hasRaces: true, only: only.length === 0 || only.some(isRacePattern) ? only : [...only, 'race'] };
@@ -394,9 +415,9 @@ export function withRaces(explore: ExplorePlan): ExplorePlan {
 
 /** The word by which `only` and `except` name the trial of routine operations. */
 export const operationsPattern = 'operations';
-/** The word by which they name the storm on a Raft. */
+/** The word by which `only` and `except` name the storm on a Raft. */
 export const stormPattern = 'storm';
-/** The word by which they name the trial that cuts the replication before it kills the leader. */
+/** The word by which `only` and `except` name the trial that cuts the replication before it kills the leader. */
 export const replicationPattern = 'replication';
-/** The word by which they name all election sequences. */
+/** The word by which `only` and `except` name all election sequences. */
 export const sequencePattern = 'sequence';

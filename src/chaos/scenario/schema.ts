@@ -273,7 +273,7 @@ const stepKeys = {
     .describe('What must hold while the fault lasts, or after any other step'),
 };
 
-/** What a step does. Each has exactly one of these, and `repeat` only with `do`. */
+/** What a step does. Each step has exactly one of these verbs, and `repeat` only with `do`. */
 export const verbs = [
   'fault',
   'wait',
@@ -620,7 +620,7 @@ export type RawScenario = z.output<typeof scenarioSchema>;
 export type RawProbe = z.output<typeof probeSchema>;
 export type RawStep = z.output<typeof stepSchema>;
 
-/** The keys that are allowed in each part of the file, for the hint on an unknown one. */
+/** The keys that are allowed in each part of the file, for the hint on an unknown key. */
 export const knownKeys = {
   file: Object.keys(scenarioSchema.shape),
   cluster: Object.keys(clusterSchema.shape),

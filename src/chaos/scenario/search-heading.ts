@@ -1,4 +1,4 @@
-/** The comments by which a scenario shows that a search has written it. Pure. */
+/** The comments by which a scenario shows that a search has written the scenario. Pure. */
 
 /** The first comment of a trial's scenario. */
 export const trialHeading = 'A trial of clusterctl chaos explore.';
