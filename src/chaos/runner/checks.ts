@@ -16,9 +16,9 @@ import type { EtcdWaits } from './usage/etcd-waits.ts';
 
 /** The timeout for the application to respond as expected at the end of the run. */
 const answerMs = 10_000;
-/** The timeout for a final check command. It may compare a lot of data, but a hang must not block CI. */
+/** The timeout for a final check command. The command may compare a lot of data, but a hang must not block CI. */
 const commandMs = 10 * 60_000;
-/** The parts of a run that its steps and its checks share. */
+/** The parts of a run that the steps and the checks share. */
 export interface Performance extends Watchers {
   readonly request: ScenarioRequest;
   readonly context: StepContext;
@@ -46,7 +46,8 @@ export function checksOf(performance: Performance): readonly Check[] {
     recoveryCheck(performance),
     answersCheck(performance),
     { judge: async ({ hasFailed }) => (hasFailed ? [] : ((await performance.etcdWaits()?.check()) ?? [])) },
-    // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
+    // Probes end before the history is checked, because that check keeps this thread busy and would look like an
+    // outage.
     probesCheck(performance),
     failovers,
     ...(scenario.expect.hasMonotonicTerms ? [termCheck(context, scenario.expect.progress && performance.load)] : []),
@@ -66,7 +67,7 @@ function recoveryCheck(performance: Performance): Check {
   return {
     async judge() {
       const { scenario } = request;
-      // No check could show late damage, so the wait for it would be in vain.
+      // No check could show late damage, so the wait for such damage would be in vain.
       const isBlind = scenario.probes.length === 0 && actions.checksNoData;
       const settled = isBlind ? { ...request, scenario: { ...scenario, settleMs: 0 } } : request;
       return [await checkRecovery(settled, context, performance)];
@@ -74,7 +75,7 @@ function recoveryCheck(performance: Performance): Check {
   };
 }
 
-/** The final `expect` of the scenario, and the data and the recovery of its actions. */
+/** The final `expect` of the scenario, and the data and the recovery of the scenario's actions. */
 function answersCheck({ request, context, actions }: Performance): Check {
   return {
     async *judge() {
@@ -137,7 +138,7 @@ function crashCheck(performance: Performance): Check {
 function logProbesCheck({ probes }: Performance): Check {
   return {
     async judgeOutput({ startMs, stop }) {
-      // The other processes keep running, so that the probed processes log no errors about losing them.
+      // The other processes keep running, so that the probed processes log no errors about lost connections.
       await stop((name) => probes.reads(name));
       return probes.judgeOutput(startMs);
     },

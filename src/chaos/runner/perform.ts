@@ -70,7 +70,10 @@ const memberLines = 8;
 /** How long the members get to report the state after a step. */
 const refreshTimeoutMs = 300;
 
-/** Resolves to the result, to `retry` if the scenario must start afresh, or to null if the user has interrupted it. */
+/**
+ * Resolves to the result, to `retry` if the scenario must start afresh, or to null if the user has interrupted the
+ * scenario.
+ */
 export async function perform(
   run: Run,
   stateDir: string,
@@ -122,7 +125,7 @@ export async function perform(
 }
 
 class ScenarioRun {
-  /** Whether its start has failed, and another attempt replaces this one. */
+  /** Whether the start of this attempt has failed, and another attempt replaces this attempt. */
   isAbandoned = false;
   readonly #attempts: StartAttempts;
   readonly #run: Run;
@@ -277,7 +280,7 @@ class ScenarioRun {
   async #beforeFault(): Promise<string | null> {
     await this.#untilStarted();
     await this.#run.calls.look();
-    // A fault during another one is meant to meet a disturbed application.
+    // A fault during another fault is meant to meet a disturbed application.
     return this.#run.faults.faults().length > 0 ? null : (this.#etcdWaits?.beforeFault() ?? null);
   }
 
@@ -303,7 +306,9 @@ class ScenarioRun {
       for (const report of (await check.judgeOutput?.(shutdown)) ?? []) this.#check(report);
   }
 
-  /** After an interruption: stops no process, and keeps only failures with a time. A line from the shutdown has none. */
+  /**
+   * After an interruption: stops no process, and keeps only failures with a time. A line from the shutdown has no time.
+   */
   async #judgeOutputSoFar(): Promise<void> {
     const startMs = this.#interruption?.atMs ?? this.#context.clock.monotonicMs();
     for (const check of this.#checkList)
@@ -349,7 +354,7 @@ class ScenarioRun {
     if (this.#request.interrupted.aborted) return;
     await this.#run.calls.look();
     if (this.#run.refusal !== null) return this.#check(inconclusive('run', 'the test was refused'));
-    // A fault may have been effective before a connection escaped it.
+    // A fault may have been effective before a connection escaped the fault.
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;
     if (missed !== null) this.#check(inconclusive('run', missed));
     // A `fault` step without an effect is inconclusive, but a command's `clusterctl fault` succeeds.
@@ -419,7 +424,7 @@ class ScenarioRun {
       );
     failure = excuseMissedProgress(failure, this.#context, { stage: 'inTheEnd' });
     if (failure.kind !== 'start') for (const crash of await this.#crashes.checks()) this.#check(crash);
-    // A crash of the application already explains why it is not ready.
+    // A crash of the application already explains why the application is not ready.
     if (!this.#checks.some(({ kind }) => kind === failure.kind)) this.#check(failure);
     return false;
   }
@@ -463,7 +468,7 @@ class ScenarioRun {
     return this.#request.redactor.redact({ ...result, topology: topologyOf(this.#run) });
   }
 
-  /** Never passes. Its last check says that the run was interrupted. */
+  /** The result never passes. The result's last check says that the run was interrupted. */
   interruptedResult(): ScenarioResult {
     return this.result([...this.#checks, judge(inconclusive('run', 'interrupted'))]);
   }
@@ -514,8 +519,8 @@ class ScenarioRun {
   }
 
   /**
-   * Returns the last lines of the processes that a check blames, of the application, and then of others that are not
-   * etcd members.
+   * Returns the last lines of the processes that a check blames, of the application, and then of other processes that
+   * are not etcd members.
    */
   #output(): readonly ProcessOutput[] {
     const { supervisor, application } = this.#run;

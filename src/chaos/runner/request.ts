@@ -24,9 +24,9 @@ export interface ScenarioRequest {
   readonly lingerMs?: number;
   /** Whether the state folder of a run that has not passed is left out of the evidence. */
   readonly discardsData?: boolean;
-  /** Decides which harmful warnings end the run at once. By default none does. */
+  /** Decides which harmful warnings end the run at once. By default no warning does. */
   readonly policy?: WarningPolicy;
-  /** Replaces the steps, for a search that chooses each trial from the results of the earlier ones. */
+  /** Replaces the steps, for a search that chooses each trial from the results of the earlier trials. */
   readonly drive?: ((actions: Actions, resultWith: InterimResult) => Promise<void>) | undefined;
   /** The existing folder that gets the evidence. */
   readonly folder: string;
@@ -39,7 +39,10 @@ export interface ScenarioRequest {
   readonly redactor: Redactor;
   /** With a viewer, the recording has the state after each step. */
   readonly viewer?: Viewer | undefined;
-  /** Gets the result before the processes stop. After an interruption, it has only the failures that were seen by then. */
+  /**
+   * Gets the result before the processes stop. After an interruption, the result has only the failures that were seen
+   * by then.
+   */
   readonly onResult?: (result: Redacted<ScenarioResult>) => void;
   readonly progress: ProgressListener;
   readonly report: Report;
@@ -100,11 +103,11 @@ export function recordingFileOf({ folder }: Pick<ScenarioRequest, 'folder'>): st
 
 /** Is told about the progress of a scenario. */
 export interface ProgressListener {
-  /** Something has begun that may take a while. `line` is 0 if it is no step. */
+  /** Something has begun that may take a while. `line` is 0 if the activity is no step. */
   begin(text: string, line: number): void;
   /** A step with the key `say` begins. */
   say?(sentence: string): void;
-  /** A step has reached its state. The next one waits until this resolves. */
+  /** A step has reached its state. The next step waits until the promise resolves. */
   reached?(caption: StateCaption): Promise<void>;
   /** The result of a step is known. A fault may go on, and is reported once more if its expectation then breaks. */
   end(result: StepResult): void;

@@ -1,4 +1,7 @@
-/** Runs a scenario from the start of its cluster to the verdict. Nothing of it is left afterwards but the folder with the evidence. */
+/**
+ * Runs a scenario from the start of its cluster to the verdict. Nothing of the scenario is left afterwards but the
+ * folder with the evidence.
+ */
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -71,7 +74,9 @@ async function runHeadless(request: ScenarioRequest, attempts: StartAttempts): P
   return ran.ok ? ran.value : ran;
 }
 
-/** Moves the logs of an abandoned start into a subfolder, so that the checks of the next start do not read them. */
+/**
+ * Moves the logs of an abandoned start into a subfolder, so that the checks of the next start do not read those logs.
+ */
 function archiveLogs({ folder }: ScenarioRequest, subfolder: string): void {
   const logs = join(folder, 'logs');
   mkdirSync(join(logs, subfolder), { recursive: true });
@@ -79,7 +84,7 @@ function archiveLogs({ folder }: ScenarioRequest, subfolder: string): void {
     if (entry.isFile()) renameSync(join(logs, entry.name), join(logs, subfolder, entry.name));
 }
 
-/** Copies what the members have written. The verdict is worth more, so it is only a hint if that fails. */
+/** Copies what the members have written. The verdict is worth more than the data, so a failed copy is only a hint. */
 function keepData(stateDir: string, { folder, report }: ScenarioRequest): void {
   try {
     const kept = makeDataFolder(folder);
@@ -95,7 +100,7 @@ function keepData(stateDir: string, { folder, report }: ScenarioRequest): void {
   }
 }
 
-/** Closes the run when `use` is done, however that ends. */
+/** Closes the run when `use` is done, however `use` ends. */
 async function withLogs<T>(run: Run, { folder }: ScenarioRequest, use: (logs: LogFiles) => Promise<T>): Promise<T> {
   const logs = join(folder, 'logs');
   mkdirSync(logs, { recursive: true });

@@ -1,6 +1,6 @@
 /**
- * Qualifies tests whose checks are the user's own code: those of `clusterctl test` and of the libraries. It applies the
- * rules of scenarios to what the run can see of such a test.
+ * Qualifies tests whose checks are the user's own code: the tests of `clusterctl test` and of the libraries. This file
+ * applies the rules of scenarios to what the run can see of such a test.
  */
 
 import type { Clock } from '../../base/ports.ts';
@@ -34,7 +34,10 @@ export type TestEvent =
   /** Faults were healed. */
   | { readonly type: 'healed' }
   | Succeeded
-  /** A load that ran for `tookMs` has passed. `gaps` have met its `writeGap`, and are on the clock of its history. */
+  /**
+   * A load that ran for `tookMs` has passed. `gaps` have met the load's `writeGap`, and are on the clock of the load's
+   * history.
+   */
   | { readonly type: 'load-passed'; readonly tookMs: number; readonly gaps: readonly Span[] }
   /** The test is over, so its active faults are about to end. */
   | ({ readonly type: 'ended' } & Partial<Pick<TestEnd, 'awaitsRestarts'>>);
@@ -47,7 +50,7 @@ interface Succeeded extends Pick<Success, 'check' | 'members'> {
   readonly clusters?: readonly string[] | null;
 }
 
-/** Effects are polled, so one that the last request of a test has caused may show this much later. */
+/** Effects are polled, so an effect that the last request of a test has caused may show this much later. */
 const effectDelayMs = 500;
 
 export class TestJudge {

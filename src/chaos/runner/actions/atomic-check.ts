@@ -1,4 +1,7 @@
-/** The check `atomic` of one action on one stack: waits for the writes of its executions, and reports how they differ. */
+/**
+ * The check `atomic` of one action on one stack: waits for the writes of the action's executions, and reports how the
+ * writes differ.
+ */
 
 import { type Qualifier, qualifiersOf, textsOf } from '../../../base/qualifier.ts';
 import { backgroundLines } from '../../atomic/background.ts';
@@ -35,13 +38,13 @@ import type { DatabaseFiles } from './bypasses.ts';
 
 /** What the executions without faults allow the check to do. */
 export interface AtomicScope {
-  /** The writes that it compares, in words. */
+  /** The writes that the check compares, in words. */
   readonly required: string;
-  /** Why it is inconclusive, or null. */
+  /** Why the check is inconclusive, or null. */
   readonly problem: string | null;
   /**
-   * A `caveat` says what it leaves out. `not-covered` says why it must not pass, although it can compare some writes and
-   * find bugs in those.
+   * A `caveat` says what the check leaves out. `not-covered` says why the check must not pass, although it can compare
+   * some writes and find bugs in those writes.
    */
   readonly qualifiers: readonly Qualifier[];
 }
@@ -54,15 +57,15 @@ export interface AtomicVerdict {
 
 /** What the check could not decide by itself. */
 export interface AtomicReview {
-  /** One for each different answer, with the id of the first execution that has raised it. */
+  /** One question for each different answer, with the id of the first execution that has raised the question. */
   readonly questions: readonly (Question & { readonly executionId: number })[];
   /** The targets whose default answers have changed a verdict. */
   readonly defaults: readonly string[];
-  /** What it leaves out beyond its scope. */
+  /** What the check leaves out beyond its scope. */
   readonly limits: readonly string[];
 }
 
-/** All that the verdicts on one stack depend on. It contains digests, so it must not be stored as it is. */
+/** All that the verdicts on one stack depend on. The input contains digests, so it must not be stored as it is. */
 export interface AtomicInput {
   readonly faultless: readonly ExecutionRecord[];
   readonly idle: Trace;
@@ -90,7 +93,10 @@ export class AtomicCheck {
   readonly #trials = new Set<Execution>();
   /** The executions whose difference is already reported or explained. */
   readonly #closed = new Set<Execution>();
-  /** The trials that the search makes again. Only their surplus writes still count, which may be an earlier trial's late retry. */
+  /**
+   * The trials that the search makes again. Only the trials' surplus writes still count, which may be an earlier
+   * trial's late retry.
+   */
   readonly #redone = new Set<Execution>();
   readonly #reportedKeys = new Set<string>();
   readonly #testedKinds = new Set<string>();
@@ -100,7 +106,7 @@ export class AtomicCheck {
   readonly #pending = new Map<Execution, string>();
   /** When the last trial has recovered, on the clock that stops during stalls. */
   #recoveredMs = 0;
-  /** The application repairs some differences, so one that has lasted says nothing about the next. */
+  /** The application repairs some differences, so a difference that has lasted says nothing about the next. */
   #hasRepaired = false;
   /** The executions whose writes have had their time. */
   readonly #judged = new Set<Execution>();
@@ -162,8 +168,8 @@ export class AtomicCheck {
   }
 
   /**
-   * Waits until the writes of an execution are atomic, at most for `settleWithin`. Resolves to the difference, or null. With
-   * `sharesWait`, it waits only briefly, and leaves the rest to `settlePending`.
+   * Waits until the writes of an execution are atomic, at most for `settleWithin`. Resolves to the difference, or null.
+   * With `sharesWait`, the method waits only briefly, and leaves the rest to `settlePending`.
    */
   async settle(execution: Execution, sharesWait = false): Promise<Difference | null> {
     const { stalls } = this.#action.context;
@@ -199,9 +205,9 @@ export class AtomicCheck {
   }
 
   /**
-   * Gives the pending executions `settleWithin` from the last trial on. Resolves to whether each still has its difference.
-   * Otherwise a write has come late, and may have been counted for the wrong execution. That is also likely unless the
-   * differences were `isRepeatable`.
+   * Gives the pending executions `settleWithin` from the last trial on. Resolves to whether each execution still has
+   * its difference. Otherwise a write has come late, and may have been counted for the wrong execution. Such a miscount
+   * is also likely unless the differences were `isRepeatable`.
    */
   async settlePending(isRepeatable: boolean): Promise<boolean> {
     const { executions, plan, context } = this.#action;
@@ -254,7 +260,10 @@ export class AtomicCheck {
     return (await this.#action.runUntilSuccess()) ?? this.checkNextExecution(true);
   }
 
-  /** Returns the calls to fail in order to learn whether the action needs an excused write. Each is returned only once. */
+  /**
+   * Returns the calls to fail in order to learn whether the action needs an excused write. Each call is returned only
+   * once.
+   */
   takeUntestedSites(execution: Execution): readonly CallSite[] {
     const difference = this.#differenceOf(execution);
     if (difference !== null && this.#noteOf(difference) === null) return [];
@@ -394,7 +403,10 @@ export class AtomicCheck {
     return reason && reasonText(difference, reason);
   }
 
-  /** The executions after a trial may have completed its writes, and the retries of earlier executions may have added to them. */
+  /**
+   * The executions after a trial may have completed the trial's writes, and the retries of earlier executions may have
+   * added to those writes.
+   */
   #differenceOf(trial: Execution): Difference | null {
     const { executions } = this.#action;
     this.#trials.add(trial);

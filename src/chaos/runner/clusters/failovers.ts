@@ -19,7 +19,10 @@ import type { FaultListener } from '../faults/fault-watch.ts';
 import type { ObservedRun } from '../faults/observed-run.ts';
 import { pause } from '../waits.ts';
 
-/** The requests that a load makes for a failover. They are part of its history, as far as that covers them. */
+/**
+ * The requests that a load makes for a failover. The requests are part of the load's history, as far as the history
+ * covers such requests.
+ */
 export interface FailoverClient {
   /** Resolves to the key of an acknowledged write, or to the error. Null if the load cannot write to this member. */
   writeAt(member: string): Promise<Result<string, string>> | null;
@@ -35,13 +38,15 @@ export interface Failover {
   readonly isOfLeader: boolean;
   /** From when progress can be expected. */
   readonly fromMs: number;
-  /** Resolves when the others have taken over and the absent member has been asked, or when the watch is over. */
+  /**
+   * Resolves when the other members have taken over and the absent member has been asked, or when the watch is over.
+   */
   readonly ended: Promise<void>;
-  /** When they had taken over, or the watch was over. Null until then. */
+  /** When the other members had taken over, or the watch was over. Null until then. */
   toMs: number | null;
   /** Null until another member leads. */
   leader: { readonly name: string; readonly sinceMs: number } | null;
-  /** What is still missing, or null if they have taken over. */
+  /** What is still missing, or null if the other members have taken over. */
   problem: string | null;
   hasWritten: boolean;
 }
@@ -52,7 +57,7 @@ type FailoverContext = Pick<StepContext, 'clock' | 'faults' | 'stalls' | 'until'
 
 const retryMs = 100;
 const restMinMs = 5_000;
-/** A deposed leader that serves stale reads responds at once. A correct one may wait until the heal. */
+/** A deposed leader that serves stale reads responds at once. A correct leader may wait until the heal. */
 const staleReadMs = 300;
 
 export class Failovers implements Check {
@@ -94,8 +99,9 @@ export class Failovers implements Check {
   }
 
   /**
-   * Returns how long to wait before the next failover is demanded. A ready member of a Raft can vote. A ready standby may
-   * not be eligible for promotion yet, and its cluster notices its return no faster than it has noticed a loss.
+   * Returns how long to wait before the next failover is demanded. A ready member of a Raft can vote. A ready standby
+   * may not be eligible for promotion yet, and its cluster notices the standby's return no faster than the cluster has
+   * noticed a loss.
    */
   restMs(): number {
     const { participants } = this.#context.run;
@@ -151,9 +157,9 @@ export class Failovers implements Check {
   }
 
   /**
-   * Returns the report of a failover that has missed its limit, or null. Stalls extend the limit: with 5 s and a stall of
-   * 0.3 s, a failover after 5.2 s is in time, and none after 5.3 s is a failure. The miss is inconclusive if the fault
-   * ended before the extended limit, or if stalls took a quarter of the wait.
+   * Returns the report of a failover that has missed its limit, or null. Stalls extend the limit: with 5 s and a stall
+   * of 0.3 s, a failover after 5.2 s is in time, and no failover after 5.3 s is a failure. The miss is inconclusive if
+   * the fault ended before the extended limit, or if stalls took a quarter of the wait.
    */
   #miss(failover: Failover, limitMs: number): CheckReport | null {
     const { clock, stalls } = this.#context;
@@ -199,7 +205,8 @@ export class Failovers implements Check {
     const members = clustersOf(run.observer.observation().processes).find((cluster) => cluster.some(isAway)) ?? [];
     const [away, others] = [members.find(isAway), members.filter((member) => !isAway(member))];
     if (away === undefined || others.length === 0 || !others.every(isBack)) return;
-    // A cut of the absent member's own links takes nothing from the others. `expect.failover` still requires a single fault.
+    // A cut of the absent member's own links takes nothing from the other members. `expect.failover` still requires a
+    // single fault.
     const isHarmless = ({ links }: FaultFacts) =>
       !this.#isJudged({ cluster: clusterNameOf(away) }) &&
       links.length > 0 &&

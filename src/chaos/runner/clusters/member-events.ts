@@ -7,7 +7,7 @@ import { fromUnixMs } from '../../clock.ts';
 import type { MemberEvent } from '../../result/result.ts';
 import { followInstalls } from './installs.ts';
 
-/** A result has at most this many events, the latest ones. */
+/** A result has only the latest events, and at most this many. */
 const eventsMax = 1_000;
 
 export class MemberEvents {
@@ -43,7 +43,7 @@ export class MemberEvents {
         events.push({ atMs, member: event.name, type: 'restart' });
       if (event.type !== 'leader-changed') continue;
 
-      // A leader that was presumed lost is reported again, although it has led all along.
+      // A leader that was presumed lost is reported again, although the member has led all along.
       const reign = `${event.to} ${event.term}`;
       const isRepeated = event.term !== null && event.from === event.to && reigns.has(reign);
       if (!isRepeated) events.push({ atMs, member: event.to, type: 'leader', term: event.term });

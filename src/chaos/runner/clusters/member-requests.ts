@@ -10,11 +10,14 @@ import { type Action, pastSnapshot } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { pause } from '../waits.ts';
 
-/** Each method resolves when its requests have ended, and returns null if the load cannot send them to that member. */
+/**
+ * Each method resolves when its requests have ended, and returns null if the load cannot send the requests to that
+ * member.
+ */
 export interface MemberClient {
   sendWrites(member: string, count: number, options: WriteOptions): Promise<Written> | null;
   sendReads(member: string, keys: ReadKeys, signal: AbortSignal): Promise<Written> | null;
-  /** Starts client programs for the reads until `signal` aborts. Resolves when they are running. */
+  /** Starts client programs for the reads until `signal` aborts. Resolves when the programs are running. */
   prepareReads?(signal: AbortSignal): Promise<void>;
   /** Returns how long the next read at this member will wait for its client program to start. */
   readerStartMs?(member: string): number;
@@ -26,7 +29,7 @@ interface Roles {
   /** Resolves to the member that a name or `leader` stands for now. */
   memberOf(name: string): Promise<string | undefined>;
   standings(): Promise<MemberReports>;
-  /** Resolves to why further requests to a name that has refused one are pointless, or to null. */
+  /** Resolves to why further requests to a name that has refused a request are pointless, or to null. */
   whyHopeless(name: string): Promise<string | null>;
 }
 
@@ -229,7 +232,7 @@ export class MemberRequests {
       : ok({ detail: `${member} took a snapshot after ${entries}` });
   }
 
-  /** Resolves to null if some requests still wait at `endMs`. They go on until `end`. */
+  /** Resolves to null if some requests still wait at `endMs`. Those requests go on until `end`. */
   async #until(sent: Promise<Written>, endMs: number): Promise<Written | null> {
     const { clock, interrupted } = this.#context;
     const ended = new AbortController();

@@ -55,7 +55,7 @@ export class MemberSteps {
   #names: Names = new Map();
   #assignments = 0;
   readonly #givenElectionMs: number | null;
-  /** For each wait that has not begun: the start of the step before it. */
+  /** For each wait that has not begun: the start of the step before the wait. */
   readonly #before = new WeakMap<MemberState, Start>();
   /** The leaders of each term that a step has reported. */
   readonly #told = new Map<number, Set<string>>();
@@ -76,7 +76,7 @@ export class MemberSteps {
     });
   }
 
-  /** The election timeout: the measured one, or else that of the scenario. */
+  /** The election timeout: the measured timeout, or else the scenario's timeout. */
   get electionMs(): number | null {
     return this.measuredElectionMs ?? this.#givenElectionMs;
   }
@@ -93,7 +93,7 @@ export class MemberSteps {
     return this.#names;
   }
 
-  /** Returns the commands for the members that the names in this one stand for. */
+  /** Returns the commands for the members that the names in this command stand for. */
   commandsOf(command: FaultCommand): readonly FaultCommand[] {
     const { electionMs: electionTimeoutMs } = this;
     const timed = command.type === 'elect' && electionTimeoutMs !== null ? { electionTimeoutMs, ...command } : command;
@@ -107,7 +107,10 @@ export class MemberSteps {
     );
   }
 
-  /** Call this before each step, with the task of the next. Traffic and campaigns count from the start of the step before a wait. */
+  /**
+   * Call this before each step, with the task of the next step. Traffic and campaigns count from the start of the step
+   * before a wait.
+   */
   async prepareFor(next: Task | undefined): Promise<void> {
     if (next?.type !== 'state') return;
     const { state } = next;
@@ -115,7 +118,7 @@ export class MemberSteps {
     this.#before.set(state, { standings: this.#known, traffic });
   }
 
-  /** A state that is not reached makes the step inconclusive, because the steps after it would prove nothing. */
+  /** A state that is not reached makes the step inconclusive, because the steps after that step would prove nothing. */
   async carryOut(action: MemberAction): Promise<MemberResult & { readonly warning?: Qualifier }> {
     const done = await this.#do(action);
     if (!done.ok) return { outcome: 'inconclusive', detail: `not reached: ${done.error}` };
@@ -198,7 +201,9 @@ export class MemberSteps {
     return this.#known;
   }
 
-  /** Waits until each member has sent something to the leader. One that has a role may not have reconnected yet. */
+  /**
+   * Waits until each member has sent something to the leader. A member that has a role may not have reconnected yet.
+   */
   async untilConnected(withinMs: number): Promise<Result<unknown, string>> {
     const leader = newestLeader(await this.standings());
     if (leader === undefined) return ok(undefined);
@@ -319,7 +324,7 @@ export class MemberSteps {
     return new Map(await Promise.all(links.map(async (link) => [keyOf(link), await faults.traffic([link])] as const)));
   }
 
-  /** Passes at once if installs cannot be observed, and then does not claim one. */
+  /** Passes at once if installs cannot be observed, and then does not claim an install. */
   async #awaitInstall(
     members: readonly string[],
     withinMs: number,

@@ -1,6 +1,6 @@
 /**
- * The one place that excuses missed progress: it makes a failure inconclusive if the cluster may not be to blame. Nothing
- * excuses a violation of safety, such as a lost write.
+ * The one place that excuses missed progress: this file makes a failure inconclusive if the cluster may not be to
+ * blame. Nothing excuses a violation of safety, such as a lost write.
  */
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { type CheckKind, type CheckReport, type CheckResult, concernOf, type Span } from '../../result/result.ts';
@@ -65,7 +65,7 @@ interface ExcuseOptions {
 /** The report of a check, or the result of a step that has timed out. */
 type Missed = CheckReport | (Pick<CheckResult, 'outcome' | 'detail' | 'when'> & { readonly kind?: never });
 
-/** Returns the report unchanged, unless it is a failure of progress for which its kind has an excuse. */
+/** Returns the report unchanged, unless it is a failure of progress for which the report's kind has an excuse. */
 export function excuseMissedProgress<T extends Missed>(
   report: T,
   { stalls, faults }: ExcuseContext,

@@ -8,7 +8,10 @@ import type { Span } from '../../result/result.ts';
 const tickMs = 20;
 /** A timer may be this late on any machine. */
 const lateMs = 50;
-/** Nobody knows how much longer a wait that has run out would have taken. It proves nothing if stalls took this share of it. */
+/**
+ * Nobody knows how much longer a wait that has run out would have taken. The wait proves nothing if stalls took this
+ * share of its time.
+ */
 const spoilingShare = 0.25;
 
 export class Stalls {
@@ -44,13 +47,16 @@ export class Stalls {
     );
   }
 
-  /** Returns a past moment, or the present one, on a clock that stops during stalls. */
+  /** Returns a past moment, or the present moment, on a clock that stops during stalls. */
   runningMs(atMs = this.#clock.monotonicMs()): number {
     const laterMs = this.within({ fromMs: atMs, toMs: Number.POSITIVE_INFINITY });
     return atMs - (this.#totalMs - laterMs);
   }
 
-  /** Returns when a wait of `limitMs` ends if each stall within it extends it. A future stall may extend it further. */
+  /**
+   * Returns when a wait of `limitMs` ends if each stall within the wait adds to the limit. A future stall may extend
+   * the wait further.
+   */
   extendedEndMs(fromMs: number, limitMs: number): number {
     this.#tick();
     let endMs = fromMs + limitMs;
@@ -59,7 +65,9 @@ export class Stalls {
     return endMs;
   }
 
-  /** Whether stalls explain that this time was longer than `limitMs`. Without a limit, it is that of a wait that has run out. */
+  /**
+   * Whether stalls explain that this time was longer than `limitMs`. The default limit is for a wait that has run out.
+   */
   explain(span: Span, limitMs = (1 - spoilingShare) * (span.toMs - span.fromMs)): boolean {
     const stalledMs = this.within(span);
     return stalledMs > 0 && span.toMs - span.fromMs - stalledMs <= limitMs;

@@ -39,22 +39,25 @@ export interface StepContextOptions {
   readonly clock: Clock;
   /** The folder of the run's clusters. */
   readonly stateDir: string;
-  /** The folder in which programs of the user run: that of the scenario. */
+  /** The folder in which programs of the user run: the scenario's folder. */
   readonly cwd: string;
-  /** The folder for their output. */
+  /** The folder for the output of these programs. */
   readonly logs: string;
   /** Aborted when the steps should stop. */
   readonly interrupted: AbortSignal;
   readonly scenario: Scenario;
-  /** The context closes it. The default is a new one. */
+  /** The context closes the watch. The default is a new watch. */
   readonly faults?: FaultWatch;
   /** Whether the first violation aborts `interrupted`. */
   readonly failsFast?: boolean;
   /** Returns the processes that have crashed for good. */
   readonly lost?: () => readonly string[];
-  /** Keeps checks from the servers of development. Without it, all checks are attempted. */
+  /** Keeps checks from the servers of development. Without the watch, all checks are attempted. */
   readonly calls?: CallWatch;
-  /** Adds a qualifier to the run, and shows it at once. `line` is that of its cause in the scenario, or 0 for all steps. */
+  /**
+   * Adds a qualifier to the run, and shows the qualifier at once. `line` is the line of the qualifier's cause in the
+   * scenario, or 0 for all steps.
+   */
   readonly qualify?: (code: QualifierCode, text: string, line?: number) => void;
 }
 
@@ -117,7 +120,10 @@ export class StepContext {
     return this.#options.failsFast === true;
   }
 
-  /** The members of any cluster that have crashed for good. The run has failed, and no wait for them can succeed. */
+  /**
+   * The members of any cluster that have crashed for good. The run has failed, and no wait for these members can
+   * succeed.
+   */
   get lostMembers(): readonly string[] {
     const lost = this.#options.lost?.() ?? [];
     if (lost.length === 0) return [];
@@ -133,7 +139,10 @@ export class StepContext {
     this.#qualified.add(key);
   }
 
-  /** Returns false, and ends the run, if an expanded check names a server of development. `name` says whose check it is. */
+  /**
+   * Returns false, and ends the run, if an expanded check names a server of development. `name` says whose check this
+   * is.
+   */
   admits(check: Check, name = 'a check of the scenario'): boolean {
     return this.#options.calls?.admits(name, check, () => this.run.sharedEnvironment(this.#variables())) ?? true;
   }
@@ -156,7 +165,7 @@ export class StepContext {
     return this.run.remote === null ? '' : this.run.remote.prefix;
   }
 
-  /** Replaces `$CLUSTERCTL_…` in an address, and `$PORT` with that of the application. */
+  /** Replaces `$CLUSTERCTL_…` in an address, and `$PORT` with the port of the application. */
   expand(url: string): string {
     return withVariables(url, this.#variables());
   }
@@ -174,13 +183,13 @@ export class StepContext {
       ...this.ports.variables,
       CLUSTERCTL_STATE_DIR: stateDir,
       ...this.actionVariables,
-      // The login of the run wins over one in `.env`, whose user the setup may have yet to add.
+      // The login of the run wins over a login in `.env`, whose user the setup may have yet to add.
       ...(user !== undefined && { ETCDCTL_USER: user }),
       ...(port !== null && { PORT: String(port) }),
     };
   }
 
-  /** Where programs of the user run, the folder for their output, and the variables that they get. */
+  /** Where programs of the user run, the folder for the programs' output, and the variables that the programs get. */
   get place() {
     return { cwd: this.#options.cwd, logs: this.#options.logs, variables: this.#variables() };
   }
@@ -189,7 +198,10 @@ export class StepContext {
     return this.run.observer.poll(pollTimeoutMs);
   }
 
-  /** Like `until`, for a condition on roles. If that holds already, a fault does not wait for the health of all members. */
+  /**
+   * Like `until`, for a condition on roles. If the condition holds already, a fault does not wait for the health of all
+   * members.
+   */
   async untilRoles(
     withinMs: number,
     problemOf: (observation: Observation) => string | null,
@@ -198,7 +210,7 @@ export class StepContext {
     return isMet ? ok(undefined) : this.until(withinMs, problemOf);
   }
 
-  /** Gives the probes time for their first successful attempts. Only the first fault waits for that. */
+  /** Gives the probes time for their first successful attempts. Only the first fault waits for these attempts. */
   async untilBaseline(): Promise<void> {
     const problemOf = () => (this.unprovenProbes.size === 0 ? null : 'a probe has no good answer yet');
     if (problemOf() !== null) await this.until(baselineTimeoutMs, problemOf);
@@ -214,7 +226,7 @@ export class StepContext {
     const { observer } = this.run;
     /** Null until the first poll has ended: `problemOf` must not see the state before the call. */
     let wake: (() => void) | null = null;
-    // A poll costs every member some requests, so the next one comes early only if the latest state looks promising.
+    // A poll costs every member some requests, so the next poll comes early only if the latest state looks promising.
     const leave = observer.subscribe(() => {
       if (wake !== null && problemOf(observer.observation()) === null) wake();
     });
@@ -247,7 +259,7 @@ export class StepContext {
       : ` (${health.error})`;
   }
 
-  /** Starts a program of the user. Its log file gets this name, with a number if it is taken. */
+  /** Starts a program of the user. The program's log file gets this name, with a number if the name is taken. */
   start(command: string, name: string, env: EnvironmentVariables = {}): Program {
     const number = (this.#started.get(name) ?? 0) + 1;
     this.#started.set(name, number);

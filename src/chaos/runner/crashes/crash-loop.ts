@@ -11,7 +11,7 @@ export const stabilityPollMs = 200;
 
 /**
  * Returns how long a process must stay up after the last heal: twice as long as it has lately taken to crash without a
- * fault. `lives` are its instances that have crashed, from their start to their exit.
+ * fault. `lives` are the process's instances that have crashed, from their start to their exit.
  */
 export function requiredUptimeMs(lives: readonly Span[], faults: readonly Span[]): number {
   const undisturbed = lives.slice(-loopCrashesMin).map(({ fromMs, toMs }) => {

@@ -36,13 +36,13 @@ export interface Crash {
   /** When the instance started and exited, as Unix time in milliseconds. */
   readonly startedMs: number;
   readonly atMs: number;
-  /** Whether its restart policy starts it again. */
+  /** Whether the restart policy starts the process again. */
   readonly restarts: boolean;
-  /** Its last lines of output. */
+  /** The process's last lines of output. */
   readonly words: string;
-  /** The part of them that says why it has exited, if any. */
+  /** The part of `words` that says why the process has exited, if any. */
   readonly error?: string | undefined;
-  /** The member at the time of the crash, if that was the panic of `removal-panic.ts`. */
+  /** The member at the time of the crash, if the crash was the panic of `removal-panic.ts`. */
   readonly panicked?: Member | undefined;
 }
 
@@ -57,7 +57,7 @@ export interface Stability {
 
 /** A process that its policy has restarted. */
 interface Restarted extends Omit<Stability, 'isLooping'> {
-  /** Its instances that have crashed, from their start to their exit. */
+  /** The process's instances that have crashed, from their start to their exit. */
   readonly lives: readonly Span[];
   /** The end of the last fault, or the start of the run. */
   readonly healMs: number;
@@ -75,16 +75,19 @@ type ExcuseFirstExit = (process: SupervisedProcess) => Promise<boolean>;
 
 type CrashLogs = Pick<LogFiles, 'lastWords'> & Partial<Pick<LogFiles, 'lastLines'>>;
 
-/** How long a fault may take from its first effect to its announcement. After that, only the end of the run judges the exit. */
+/**
+ * How long a fault may take from its first effect to its announcement. After this time, only the end of the run judges
+ * the exit.
+ */
 const announcementMaxMs = 30_000;
-/** A signal to a whole job may reach a process this long before the run notices its own. */
+/** A signal to a whole job may reach a process this long before the run notices its own signal. */
 const signalSpreadMs = 1_000;
 const interruptSignals = ['SIGHUP', 'SIGINT', 'SIGTERM'] as const;
 
 export class Crashes {
   readonly #run: WatchedRun;
   readonly #logs: CrashLogs;
-  /** Each resolves when the output of its process has been read, or to null if the exit is excused. */
+  /** Each promise resolves when the output of the crashed process has been read, or to null if the exit is excused. */
   readonly #crashes: Promise<Crash | null>[] = [];
   readonly #excuse: ExcuseFirstExit | undefined;
   readonly #fatal = new AbortController();
@@ -119,12 +122,18 @@ export class Crashes {
     });
   }
 
-  /** Aborted when a process other than a member has crashed for good, so that the remaining steps could not test it. */
+  /**
+   * Aborted when a process other than a member has crashed for good, so that the remaining steps could not test that
+   * process.
+   */
   get fatal(): AbortSignal {
     return this.#fatal.signal;
   }
 
-  /** The processes whose crash is certain to fail the run, and that no step has started again. No wait for them can succeed. */
+  /**
+   * The processes whose crash is certain to fail the run, and that no step has started again. No wait for these
+   * processes can succeed.
+   */
   get lost(): readonly string[] {
     return this.#run.supervisor.processes.flatMap(({ spec: { name }, isDown, startedAt }) => {
       const crash = this.#decided.get(name);
@@ -233,7 +242,7 @@ export class Crashes {
     });
   }
 
-  /** Resolves to a warning for each crash that `checks` leaves out although no fault has caused it. */
+  /** Resolves to a warning for each crash that `checks` leaves out although no fault has caused the crash. */
   async warnings(): Promise<readonly Qualifier[]> {
     const crashes = await this.#withoutFault();
     return crashes
@@ -288,11 +297,14 @@ export class Crashes {
     return { words: this.#logs.lastWords(name), error: exitErrorOf(lines, signal) };
   }
 
-  /** Decides a crash early if it can. A removal that explains a panic may show only later, so `checks` decides that. */
+  /**
+   * Decides a crash early if possible. A removal that explains a panic may show only later, so `checks` decides such a
+   * panic.
+   */
   async #noted(crash: Crash): Promise<Crash> {
     if (crash.restarts || crash.panicked !== undefined) return crash;
 
-    // A fault is announced after it is applied, and so possibly after the exit that it causes.
+    // A fault is announced after being applied, and so possibly after the exit that the fault causes.
     const areFaultsKnown = () =>
       this.#run.faults
         .faults()
@@ -308,7 +320,7 @@ export class Crashes {
   }
 }
 
-/** A process that handles the signal exits with 0, and a shell with 128 plus its number. */
+/** A process that handles the signal exits with 0, and a shell with 128 plus the signal's number. */
 function isCausedByInterruption({ exit: { code, signal }, atMs }: Crash, interruptedMs: number | null): boolean {
   if (interruptedMs === null || atMs < interruptedMs - signalSpreadMs) return false;
   return code === 0 || interruptSignals.some((name) => signal === name || code === 128 + constants.signals[name]);
@@ -316,7 +328,7 @@ function isCausedByInterruption({ exit: { code, signal }, atMs }: Crash, interru
 
 /** Returns when the running instance started, or the current time if there is none. */
 export function upSinceMs({ state, settled, startedAt }: SupervisedProcess, clock: Clock): number {
-  // The state is `running` before the spawn, while `startedAt` is still that of the previous instance.
+  // The state is `running` before the spawn, while `startedAt` is still the start of the previous instance.
   return state.type === 'running' && settled && startedAt !== null
     ? fromUnixMs(startedAt.getTime(), clock)
     : clock.monotonicMs();
@@ -331,7 +343,10 @@ export function isCausedByFault({ name, isMember, atMs }: Crash, records: readon
   });
 }
 
-/** Returns a check for each process. It passes if the restart policy has brought it back, and it has stayed up. */
+/**
+ * Returns a check for each process. The check passes if the restart policy has brought the process back, and the
+ * process has stayed up.
+ */
 export function crashChecks(
   crashes: readonly Crash[],
   stability: readonly Stability[],

@@ -15,8 +15,8 @@ export interface TestEnd {
   /** Returns the faults so far. An active fault lasts until now. */
   faults(): readonly Span[];
   /**
-   * Whether to watch a process that has crashed since the last heal until it stays up or loops, as a scenario does. That
-   * takes 5 s or more, so a test waits only if the warning would fail the test.
+   * Whether to watch a process that has crashed since the last heal until the process stays up or loops, as a scenario
+   * does. Watching takes 5 s or more, so a test waits only if the warning would fail the test.
    */
   readonly awaitsRestarts: boolean;
   /** Is called once, with the first process that is watched. */

@@ -29,13 +29,13 @@ export class LeaderChecks implements Check {
   readonly #observer: Observer;
   readonly #expect: Pick<Expectations, 'leaderless' | 'oneLeader'>;
   readonly #timeline = new LeaderTimeline();
-  /** One for each cluster that `oneLeader` is about. */
+  /** One tally for each cluster that `oneLeader` is about. */
   #tallies: readonly { readonly names: readonly string[]; readonly tally: OneLeaderTally }[] = [];
   readonly #leave: (() => void)[];
   readonly #clock: Clock;
   readonly #impact: FaultImpact;
 
-  /** Create it before the processes start. */
+  /** Create the checks before the processes start. */
   constructor(expect: Pick<Expectations, 'leaderless' | 'oneLeader'>, context: LeaderContext, impact: FaultImpact) {
     const { observer, participants } = context.run;
     this.#context = context;
@@ -172,7 +172,7 @@ export class LeaderChecks implements Check {
     );
   }
 
-  /** Returns the members of the cluster with this name. Null means those that the word `leader` is about. */
+  /** Returns the members of the cluster with this name. Null means the members that the word `leader` is about. */
   #members(cluster: string | null): readonly Member[] {
     const { processes } = withClusters(this.#observer.observation(), cluster === null ? undefined : [cluster]);
     return clustersOf(processes).flat();

@@ -1,4 +1,7 @@
-/** Rechecks a fault's expectations before the heal: they may have passed before the application noticed the fault. */
+/**
+ * Rechecks a fault's expectations before the heal: the expectations may have passed before the application noticed the
+ * fault.
+ */
 
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
@@ -13,7 +16,7 @@ import { checkAnswers, expectWithinMs } from './answers.ts';
 /** The bounds of `recheckLeadMs` for a quick check. */
 const leadMinMs = 750;
 const leadMaxMs = 2_000;
-/** It is given up this long before the heal, while the fault is certain to be active. */
+/** A recheck is given up this long before the heal, while the fault is certain to be active. */
 const marginMs = 100;
 /** A new fault is not delayed to refresh a result that is newer than this. */
 const freshMs = 1_000;
@@ -21,11 +24,11 @@ const freshMs = 1_000;
 /** A fault step whose expectations have been met once. */
 export interface MetStep {
   readonly expect: StepExpectations;
-  /** What `checkAnswers` has returned for them. */
+  /** What `checkAnswers` has returned for the expectations. */
   readonly answers: readonly CheckReport[];
-  /** The ids of its faults. */
+  /** The ids of the step's faults. */
   readonly faults: readonly string[];
-  /** When these heal by themselves. Infinite if they do not. */
+  /** When the faults heal by themselves. Infinite if the faults do not. */
   readonly healsMs: number;
   /** Called with a result that has not passed. */
   onBroken(answer: CheckReport): void;
@@ -132,22 +135,22 @@ export class Rechecks {
     step.onBroken(missedMs > 0 ? excuseMissedProgress(answer, this.#context, late) : answer);
   }
 
-  /** Whether the faults are still those that the expectation was written for. */
+  /** Whether the faults are still the faults that the expectation was written for. */
   #applies(pending: Pending): boolean {
     const { step, under, subject, wanted } = pending;
     const active = this.#context.run.faults.faults();
     if (!active.some(({ id }) => step.faults.includes(id))) this.#pending.delete(pending);
     if (!this.#pending.has(pending) || active.some(({ id }) => !under.includes(id))) return false;
     const expectsHarm = subject === 'minority' || wanted === 'refuses' || (typeof wanted === 'number' && wanted >= 400);
-    // Expected success also holds under fewer faults. An expected failure may need them all.
+    // Expected success also holds under fewer faults. An expected failure may need all the faults.
     return active.every(({ isFlapping }) => !isFlapping) && (!expectsHarm || active.length === under.length);
   }
 }
 
 /**
- * Returns by how much a recheck precedes the heal: a fifth of the fault's remaining time, or more if the check was slow.
- * Writes get half of that time, because one may take 1.5 s before it counts as refused. Example: with 4.5 s left, a URL
- * gets 0.9 s, and the majority 2 s.
+ * Returns by how much a recheck precedes the heal: a fifth of the fault's remaining time, or more if the check was
+ * slow. Writes get half of that time, because a write may take 1.5 s before it counts as refused. Example: with 4.5 s
+ * left, a URL gets 0.9 s, and the majority 2 s.
  */
 export function recheckLeadMs({ checks }: StepExpectations, tookMs: number, leftMs: number): number {
   const share = checks.length === 0 ? 1 / 2 : 1 / 5;

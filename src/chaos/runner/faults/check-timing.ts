@@ -19,19 +19,23 @@ export type CheckName =
   | 'during';
 
 export type Timing =
-  /** Gets a warning if it began under a timed fault, and succeeded only after that fault. */
+  /** Gets a warning if the check began under a timed fault, and succeeded only after that fault. */
   | {
       readonly rule: 'success';
       /** The subject of the warning's sentence. */
       readonly name: string;
-      /** It runs the user's own code, which may be meant to outlast a fault. That warning has a code of its own. */
+      /**
+       * The check runs the user's own code, which may be meant to outlast a fault. That warning has a code of its own.
+       */
       readonly mayBeLong?: true;
       /** If the check names a member, a fault on that member is spared: the check then waits for the member's recovery. */
       readonly sparesNamedMember?: true;
     }
   /** Gets a warning if a time without `missing` stayed within its limit, but lasted until a heal. */
   | { readonly rule: 'gap'; readonly missing: string }
-  /** Stops watching at the heal, so nothing later can make it pass. `otherwise` says what follows from a miss. */
+  /**
+   * Stops watching at the heal, so nothing later can make the check pass. `otherwise` says what follows from a miss.
+   */
   | { readonly rule: 'until-heal'; readonly otherwise: string }
   | { readonly rule: 'none'; readonly reason: string };
 
@@ -109,7 +113,7 @@ export type CheckWith<Rule extends Timing['rule']> = {
   [Name in CheckName]: (typeof table)[Name]['rule'] extends Rule ? Name : never;
 }[CheckName];
 
-export const checkNames = Object.keys(table) as readonly CheckName[]; // Object.keys() widens them to strings
+export const checkNames = Object.keys(table) as readonly CheckName[]; // Object.keys() widens the keys to strings
 
 export function timingOf(check: CheckName): Timing {
   return table[check];

@@ -12,8 +12,8 @@ export class CountedElections {
   readonly #countedMs = new Map<string, number>();
 
   /**
-   * Records that a wait has passed on this observation. Returns true if earlier waits had passed on all its elections
-   * before it began. Waits that overlap may share an election.
+   * Records that a wait has passed on this observation. Returns true if earlier waits had passed on all the
+   * observation's elections before this wait began. Waits that overlap may share an election.
    */
   isReused(now: Observation, { fromMs, toMs }: Span): boolean {
     const elections = withNewLeader(now).flatMap((cluster) =>

@@ -17,7 +17,7 @@ export interface FaultListener {
 }
 
 interface Watched {
-  /** How long it took until the effect was seen, or null if it has not been. */
+  /** How long the effect took to be seen, or null if the effect has not been seen. */
   afterMs: number | null;
   readonly effective: Deferred;
   readonly healed: Deferred;
@@ -69,7 +69,7 @@ export class FaultWatch {
     if (record !== undefined) for (const listener of this.#listeners) call(listener, record);
   }
 
-  /** Ends the period of a fault that is never healed, so that the recovery of the others counts from now. */
+  /** Ends the period of a fault that is never healed, so that the recovery of the other faults counts from now. */
   keep(id: string): void {
     if (this.timeline.of(id)?.heal !== null) return;
     this.timeline.heal(id, this.#clock.monotonicMs(), Number.POSITIVE_INFINITY);
@@ -92,7 +92,10 @@ export class FaultWatch {
     return this.timeline.records.flatMap(({ fault }) => (this.#of(fault.id).afterMs === null ? fault : []));
   }
 
-  /** Resolves when the effect of a fault has been seen, to the milliseconds that it took. Null means that the fault is over without it. */
+  /**
+   * Resolves when the effect of a fault has been seen, to the milliseconds that the effect took. Null means that the
+   * fault is over without an effect.
+   */
   async effect(id: string): Promise<number | null> {
     const fault = this.#of(id);
     await Promise.race([fault.effective.promise, fault.healed.promise]);

@@ -1,8 +1,8 @@
 /**
- * Decides which outages the active faults excuse in a scenario with `fair: true`: those that no correct application
- * could avoid. Pure. There are two rules:
+ * Decides which outages the active faults excuse in a scenario with `fair: true`: the outages that no correct
+ * application could avoid. Pure. There are two rules:
  * - `isExcused` says whether a probe may fail. A cluster needs a quorum, unless the caller names a member that serves
- *   without a quorum (`standbys.ts`). A stopping fault cuts all its links.
+ *   without a quorum (`standbys.ts`). A stopping fault cuts all links that the fault names.
  * - `isLost` says whether a cluster may be without a leader and refuse writes. A primary with standbys needs no quorum,
  *   and only a severed link counts as cut.
  *
@@ -39,8 +39,8 @@ type Dependencies = ReadonlyMap<Participant, readonly string[]>;
 
 /**
  * Whether the faults leave the group no member that can lead and serve. A member serves if it runs, reaches the
- * clusters that it depends on, and reaches enough voters: a quorum in etcd or a Raft, and otherwise one, because a
- * single survivor may be expected to take over.
+ * clusters that it depends on, and reaches enough voters: a quorum in etcd or a Raft, and otherwise one voter, because
+ * a single survivor may be expected to take over.
  *
  * `nodes` are the only members that a client knows. To that client, the group is also lost if no such member serves.
  */
@@ -104,7 +104,7 @@ export function isExcused(
   const allowed = topology.participants.filter(
     (peer) => needs?.some((need) => selectorsOf(peer).includes(need)) ?? true,
   );
-  // The connections of a command or of an unknown process are not observed, so it may depend on any group.
+  // The connections of a command or of an unknown process are not observed, so the probe may depend on any group.
   const isOpaque = check.type === 'exec' || asked.length === 0;
   const groups = needs !== undefined || isOpaque ? groupsOf(allowed) : [];
   const dependencies = new Map(topology.participants.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
@@ -130,9 +130,9 @@ export function isExcused(
   return faults.some((fault) => excusesOnPath(fault, probe) && isOnPath(fault));
 }
 
-/** Whether a fault that stops nothing excuses the probe, if it lies on the path of the probe's request. */
+/** Whether a fault that stops nothing excuses the probe, if the fault lies on the path of the probe's request. */
 function excusesOnPath({ type, harm, healsMs }: Fault, { check, limits, needs }: Probe): boolean {
-  // A limit on latency is a promise about slow dependencies, except for those that the probe says it needs.
+  // A limit on latency is a promise about slow dependencies, except for the dependencies in the probe's `needs`.
   if (harm === 'slows') return limits.latency === null || needs !== undefined;
   // No write can succeed until the heal.
   if (type === 'stale-primary') return true;
@@ -141,7 +141,7 @@ function excusesOnPath({ type, harm, healsMs }: Fault, { check, limits, needs }:
   return false;
 }
 
-/** Returns the names of these participants, and of all that they depend on, directly or not. */
+/** Returns the names of these participants, and of all that the participants depend on, directly or not. */
 function withDependencies(
   peers: readonly Participant[],
   dependencies: Dependencies,
@@ -155,9 +155,9 @@ function withDependencies(
 }
 
 /**
- * Says whether the probe's limit on latency applies to error responses. It is `required` while another process is cut
- * off, paused or down, because the application should then fail fast. It is `waived` while a fault hits the probe's
- * own process, or a group that the probe `needs`. Null if the faults do neither.
+ * Says whether the probe's limit on latency applies to error responses. The limit is `required` while another process
+ * is cut off, paused or down, because the application should then fail fast. The limit is `waived` while a fault hits
+ * the probe's own process, or a group that the probe `needs`. Null if the faults do neither.
  */
 export function errorLatency(
   probe: Probe,
@@ -172,7 +172,10 @@ export function errorLatency(
   return faults.some(({ harm }) => harm === 'stops') ? 'required' : null;
 }
 
-/** During a change of members, the quorum of a declared cluster is unknown, and a removed member may disrupt it. */
+/**
+ * During a change of members, the quorum of a declared cluster is unknown, and a removed member may disrupt the
+ * cluster.
+ */
 function stopsCluster(fault: Fault, { participants }: Topology): boolean {
   if (fault.harm === 'stops-cluster') return true;
   const absent = absentUnder([fault]);

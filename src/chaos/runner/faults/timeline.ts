@@ -1,6 +1,6 @@
 /**
- * The record of a run's faults: which were active at which time, and which members they have left absent. All times
- * are on the clock of the run. Pure.
+ * The record of a run's faults: which were active at which time, and which members the faults have left absent. All
+ * times are on the clock of the run. Pure.
  */
 import { listed } from '../../../base/english.ts';
 import type { Harm } from '../../../faults/model/kind.ts';
@@ -22,7 +22,7 @@ export interface FaultRecord extends Pick<FaultPeriod, 'fromMs' | 'partOf'> {
 
 export interface Heal {
   readonly atMs: number;
-  /** The same moment in Unix time, which the exits of processes have. Infinity if its targets stay down. */
+  /** The same moment in Unix time, which the exits of processes have. Infinity if the fault's targets stay down. */
   readonly unixMs: number;
   /** Until then, TCP may hold back the messages on the links that were cut. */
   readonly backOffEndMs: number;
@@ -31,7 +31,7 @@ export interface Heal {
 /** A time with unchanged faults on the links between members that have own addresses. */
 interface CutPeriod {
   readonly fromMs: number;
-  /** Infinity while it lasts. */
+  /** Infinity while the period lasts. */
   toMs: number;
   /** Returns null if the faults are known to have hit the intended links. */
   whyUnverified(): string | null;
@@ -53,7 +53,7 @@ export class FaultTimeline {
 
   /**
    * The members of declared clusters that may be missing now. A member is absent from the first `remove` command,
-   * whatever its result, until it was added again. If `add` fails, the absence outlasts the fault.
+   * whatever the command's result, until the member was added again. If `add` fails, the absence outlasts the fault.
    */
   get absent(): readonly string[] {
     return this.#absentMembers();
@@ -67,7 +67,7 @@ export class FaultTimeline {
   }
 
   /**
-   * Returns null unless a cut at that time may have hit other links than the intended ones. No cut explains a failure
+   * Returns null unless a cut at that time may have hit other links than the intended links. No cut explains a failure
    * that lasts long after its heal.
    */
   whyCutIsUnverified(when: Span): string | null {
@@ -79,7 +79,7 @@ export class FaultTimeline {
     return `without the tap, the fault may have hit other links than the intended ones: ${reason}`;
   }
 
-  /** Begins a period for `whyCutIsUnverified`, and returns the function that ends it. */
+  /** Begins a period for `whyCutIsUnverified`, and returns the function that ends the period. */
   addCut(fromMs: number, whyUnverified: CutPeriod['whyUnverified']): (toMs: number) => void {
     const cut = { fromMs, toMs: Number.POSITIVE_INFINITY, whyUnverified };
     this.#cuts.push(cut);
@@ -88,7 +88,7 @@ export class FaultTimeline {
     };
   }
 
-  /** All faults so far, also those that commands have injected, in the order of their announcement. */
+  /** All faults so far, also the faults that commands have injected, in the order of their announcement. */
   get records(): readonly FaultRecord[] {
     return [...this.#records.values()];
   }

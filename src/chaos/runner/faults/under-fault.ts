@@ -21,7 +21,7 @@ import type { FaultRecord } from './timeline.ts';
 /** A check from its start until its success. */
 export interface Success extends Span {
   readonly check: CheckName;
-  /** The members that the check is about, if it names any. */
+  /** The members that the check is about, if the check names any. */
   readonly members?: readonly string[] | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface Gap extends Span {
   readonly name: string;
   /** Present if a request has failed: when the last good request before the gap began. */
   readonly lastGoodMs?: number;
-  /** A heal that is announced this long after the gap has still ended it. The default is 0. */
+  /** A heal that is announced this long after the gap has still ended the gap. The default is 0. */
   readonly slackMs?: number;
 }
 
@@ -44,8 +44,8 @@ const gapUnderFaultMinMs = 200;
 
 /**
  * Returns a warning if the check has the rule `success`, began under a timed fault, and succeeded only after that fault
- * had ended. A check that was already waiting gets the warning too, as in `parallel`, unless it runs the user's own code:
- * that code may be a workload that spans several faults.
+ * had ended. A check that was already waiting gets the warning too, as in `parallel`, unless the check runs the user's
+ * own code: that code may be a workload that spans several faults.
  */
 export function lateSuccess(
   { check, members = [], fromMs, toMs }: Success,
@@ -124,7 +124,7 @@ function lastsUntilHeal({ fromMs, toMs, lastGoodMs, slackMs = 0 }: Gap, record: 
   return underFaultMs >= gapUnderFaultMinMs || !wasGoodUnderFault;
 }
 
-/** Returns a warning if faults have hit members of etcd, but none of the first cluster, which the load uses. */
+/** Returns a warning if faults have hit members of etcd, but no member of the first cluster, which the load uses. */
 export function uncheckedCluster(records: readonly FaultRecord[], now: Observation): Qualifier | null {
   const hit = new Set(
     records.flatMap(({ fault }) => [...fault.targets, ...fault.links.flatMap(({ from, to }) => [from, to])]),

@@ -47,7 +47,7 @@ export async function scenarioProblems(...args: Parameters<typeof errorsAndWarni
   return (await errorsAndWarnings(...args)).filter(({ severity }) => severity === 'error');
 }
 
-/** `members` are the names in a cluster that runs elsewhere. Without them, any name may be a member. */
+/** `members` are the names in a cluster that runs elsewhere. Without `members`, any name may be a member. */
 export async function errorsAndWarnings(
   scenario: Scenario,
   file: string,
@@ -73,12 +73,12 @@ export async function errorsAndWarnings(
   if (options.procfile !== null && !existsSync(options.procfile))
     return ofKey('procfile', `file ${options.procfile} does not exist`);
   const output: string[] = [];
-  // The state folder of the run will be a new one, so that of the project does not have to be trusted.
+  // The state folder of the run will be new, so the project's state folder does not have to be trusted.
   const plan = await planRun(
     { ...options, stateDir: '' },
     { report: (notice) => output.push(noticeText(notice)), checkKeys: () => [] },
   );
-  // Without an address, no fault reaches a service, so a pass would say nothing about it.
+  // Without an address, no fault reaches a service, so a pass would say nothing about the service.
   const errors = plan.ok ? unsetServiceMessages(plan.value.services) : output;
   if (!plan.ok || errors.length > 0)
     return errors.flatMap((message) => scenario.problemsOf([{ path: ['cluster'], target: 'key', message }]));
@@ -105,7 +105,7 @@ export async function errorsAndWarnings(
   if (remote === undefined) return withReferences([...flagComplaints(scenario, options)], contents);
   const local = participants.flatMap((participant) => (isEtcd(participant) ? [] : selectorsOf(participant)));
   const mayWrite = options.remote?.writePrefix != null;
-  // Without the members, a role such as `follower` counts as a name, because their number is unknown.
+  // Without the members, a role such as `follower` counts as a name, because the number of members is unknown.
   const mayBeMember = (target: string) =>
     (roleIn(target)?.cluster ?? etcdCluster) === etcdCluster && groupIn(target) === null && !local.includes(target);
   const named = [...new Set(members ?? targetsIn(scenario).filter(mayBeMember))];
@@ -144,7 +144,7 @@ function openEtcds(plan: RunPlan): Result<Etcds, string> {
   return Etcds.open(plan, options.etcd !== null);
 }
 
-/** Only the flags of the bundled member are known. Other releases of etcd have others. */
+/** Only the flags of the bundled member are known. Other releases of etcd have other flags. */
 function* flagComplaints({ cluster }: Scenario, { etcd, etcdVersion }: RunOptions): Generator<Complaint> {
   const release = releases[etcdVersion ?? defaultRelease.name];
   for (const word of shellWords(cluster.flags) ?? []) {

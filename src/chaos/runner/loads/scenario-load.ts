@@ -46,7 +46,9 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
   readonly #request: ScenarioRequest;
   readonly #context: StepContext;
   #load: Load | null = null;
-  /** The restores before the load, and those of fault steps. A history cannot be checked across others. */
+  /**
+   * The restores before the load, and the restores of fault steps. A history cannot be checked across other restores.
+   */
   #knownRestores = 0;
   #startMs = 0;
   #onWritten = (_span: Span) => {};
@@ -108,7 +110,7 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
     return this.#sendWrites(member, count, options)?.then(noted) ?? null;
   }
 
-  /** Without a load, only etcd takes writes. A single one then fills a Raft message, so that logs stay short. */
+  /** Without a load, only etcd takes writes. A single write then fills a Raft message, so that logs stay short. */
   #sendWrites(member: string, count: number, options: WriteOptions): Promise<Written> | null {
     if (this.#load !== null) return this.#load.sendWrites?.(member, count, options) ?? null;
     const { members, prefix, clock } = this.#context;
@@ -159,7 +161,9 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
     return this.#context.interrupted.aborted ? [error, ...(await this.checkUnfinished(impact))] : [error];
   }
 
-  /** Stops the clients at once, unless that would spoil the history. Never rejects: `close` reports the error. */
+  /**
+   * Stops the clients at once, unless stopping them would spoil the history. Never rejects: `close` reports the error.
+   */
   async cutShort(): Promise<void> {
     if (this.#load?.recordsPending) await this.#load.close().catch(() => {});
   }

@@ -1,6 +1,6 @@
 /**
- * Joins a workload to a run: finds its nodes, and gives clients their way to each, from outside or inside its
- * partition.
+ * Joins a workload to a run: finds the workload's nodes, and gives clients their way to each node, from outside or
+ * inside the node's partition.
  */
 
 import { closeSync, fstatSync, openSync } from 'node:fs';
@@ -42,7 +42,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
   let hasStarted = false;
   const unsubscribe = context.faults.follow({
     onInjected({ fault }) {
-      // A kill at the first write belongs to the setup: no write can be required before it.
+      // A kill at the first write belongs to the setup: no write can be required before that kill.
       if (hasStarted) workload?.faultInjected(fault.id, fault.command);
     },
     onHealed: ({ fault }) => workload?.faultHealed(fault.id),
@@ -163,7 +163,8 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
   const isDirect = relay === null || plan.from === 'outside' || (client.type === 'program' && launcher !== undefined);
   const inside = isDirect ? real : portVariables(await seenBy(name, specs, relay));
   const own = addressVariables('NODE', node);
-  // Without the tap, each process knows the others at ports of its own, and names those in its redirects.
+  // Without the tap, each process knows the other processes at ports of its own, and names those ports in its
+  // redirects.
   const views = [real, ...(relay?.tap === null ? specs.map(({ env }) => env) : [])];
   const nameOf = (port: number) =>
     Object.keys(real).find((variable) => views.some((view) => view[variable] === String(port)));
@@ -194,7 +195,10 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
   };
 }
 
-/** Starts a client program. Under a node's launcher, the tap takes its connections for those of that node. */
+/**
+ * Starts a client program. Under a node's launcher, the tap takes the program's connections for connections of that
+ * node.
+ */
 function startClient(
   command: string,
   node: string,

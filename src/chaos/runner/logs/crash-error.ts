@@ -7,7 +7,7 @@ const goFrame = /^\t.*\.(?:go|s):\d+/;
 const pythonFrame = /^ {2}File ".*", line \d+/;
 /** Of Node, Rust, Ruby, .NET and the JVM. */
 const indentedFrame = /^\s+(?:at|from) \S/;
-/** As `backtrace_symbols()` prints it, or a debugger. */
+/** A frame as `backtrace_symbols()` or a debugger prints it. */
 const nativeFrame = /\[0x[\da-f]+\]$|^\s*#\d+ +0x[\da-f]+ /;
 /** Two frames of one trace have at most this many lines between them: a function, or source code with carets. */
 const frameGapMax = 2;
@@ -46,7 +46,7 @@ export function crashFramesOf(lines: readonly string[]): readonly number[] {
   if (error === undefined) return end >= lines.length - trailerLinesMax ? last : [];
   if (pythonFrame.test(lines[end] ?? '')) return last.toReversed();
 
-  // Earlier traces are of handled errors, and later ones of other threads.
+  // Earlier traces are of handled errors, and later traces of other threads.
   const errorAt = lines.findLastIndex((line) => line.trim() !== '' && error.startsWith(line));
   return traces.map((trace) => trace.filter((at) => at > errorAt)).find(({ length }) => length > 0) ?? [];
 }

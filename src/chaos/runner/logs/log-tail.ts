@@ -13,7 +13,7 @@ const lineLengthMax = 1_000;
 export const gistSourceLines = 5_000;
 const gistLines = 3;
 
-/** Returns the last `count` lines of a file, of those between the byte offsets `from` and `to`. */
+/** Returns the last `count` lines of the part of a file between the byte offsets `from` and `to`. */
 export function lastLinesOf(path: string, count: number, from = 0, to = Number.POSITIVE_INFINITY): readonly string[] {
   const file = openSync(path, 'r');
   try {
@@ -44,7 +44,8 @@ export function gistOf(lines: readonly string[]): string {
 
 /**
  * Returns the part of the gist that says why a process has exited: the error of its trace, or else the last line that
- * names an error, or else the last line. Undefined if it has printed nothing, or if a signal has left it no time to.
+ * names an error, or else the last line. Undefined if the process has printed nothing, or if a signal has left the
+ * process no time to print.
  */
 export function exitErrorOf(lines: readonly string[], signal: string | null): string | undefined {
   if (crashErrorOf(lines) !== undefined || crashFramesOf(lines).length > 0) return gistOf(lines);

@@ -12,7 +12,10 @@ export function plannedEnvironment({ environment, config, options }: RunPlan): E
   return options.procfile === null ? process.env : { ...environment, ...settingsEnv(config.defaults, environment) };
 }
 
-/** An unset variable in a header is an error. One in a URL or a body is a warning, because it may be meant as text. */
+/**
+ * An unset variable in a header is an error. An unset variable in a URL or a body is a warning, because the name may be
+ * meant as text.
+ */
 export function* requestVariableProblems(scenario: Scenario, plan: RunPlan): Generator<Problem> {
   const env = plannedEnvironment(plan);
   const hint = 'export it, or define it in an env file that the run loads';

@@ -16,7 +16,7 @@ export interface BoundProbe extends Omit<PolledProbe, 'check'> {
   readonly check: Check<string | number>;
   /** The process whose ready check this is, if any. */
   readonly process?: string;
-  /** The port of its address, or all numbers in its command. */
+  /** The port of the probe's address, or all numbers in the probe's command. */
   readonly ports: readonly number[];
   attempt(signal: AbortSignal): Promise<TimedAttempt>;
 }

@@ -1,4 +1,7 @@
-/** Warns of a probe that has passed because a heal ended its outage, where a failover should have ended it. Pure. */
+/**
+ * Warns of a probe that has passed because a heal ended the probe's outage, where a failover should have ended the
+ * outage. Pure.
+ */
 import type { Qualifier } from '../../../base/qualifier.ts';
 import { endsOf } from '../../../faults/model/link-resolver.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
@@ -19,7 +22,7 @@ export interface ProbedRun {
   readonly expectedMs: readonly number[];
 }
 
-/** A heal is announced when it is complete, so the response that it releases may arrive this much earlier. */
+/** A heal is announced when it is complete, so the response that the heal releases may arrive this much earlier. */
 const announcementMs = 100;
 
 /** Returns the warning for the first such gap, or null. */

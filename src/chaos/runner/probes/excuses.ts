@@ -1,4 +1,4 @@
-/** Follows the faults of a run, to tell what they mean for each probe. */
+/** Follows the faults of a run, to tell what the faults mean for each probe. */
 
 import { endsOf } from '../../../faults/model/link-resolver.ts';
 import type { Span } from '../../result/result.ts';

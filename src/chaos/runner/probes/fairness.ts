@@ -15,7 +15,9 @@ export function grpcBackOffMs(outageMs: number): number {
   return outageMs < longOutageMs ? 0 : Math.min(0.75 * outageMs, backOffMaxMs);
 }
 
-/** Takes out the attempts of one probe that faults excuse, and counts an outage that outlasts them from the heal. */
+/**
+ * Takes out the attempts of one probe that faults excuse, and counts an outage that outlasts the faults from the heal.
+ */
 export class Excuse {
   readonly #limits: ProbeLimits;
   readonly #excusedUntilMs: () => number;
@@ -34,7 +36,7 @@ export class Excuse {
     this.#backOffEndMs = Math.max(this.#backOffEndMs, endMs);
   }
 
-  /** Whether the probe has neither come back nor missed its limit since a fault last excused it. */
+  /** Whether the probe has neither come back nor missed its limit since a fault last excused the probe. */
   get isOpen(): boolean {
     return this.#excusedUntilMs() > this.#settledMs;
   }
@@ -49,7 +51,7 @@ export class Excuse {
     this.#backOffEndMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Returns the attempt as it counts, or null if it is excused. */
+  /** Returns the attempt as it counts, or null if the attempt is excused. */
   weigh(attempt: Attempt): Attempt | null {
     const { askedMs, answeredMs, result } = attempt;
     const { outageMs, latency } = this.#limits;

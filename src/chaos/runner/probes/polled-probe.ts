@@ -15,7 +15,7 @@ import { ProbeCoverage } from './probe-coverage.ts';
 import { type ProbeGap, ProbeGaps } from './probe-gaps.ts';
 import { type Attempt, ProbeTally } from './probe-tally.ts';
 
-/** How long an outage may last beyond the end of the run if `good` is the only limit on it. */
+/** How long an outage may last beyond the end of the run if `good` is the only limit on the outage. */
 const lastOutageMs = 10_000;
 /** The verdict waits for such an outage, so an infrequent probe is then polled at least this often. */
 const lastEveryMaxMs = 1_000;
@@ -43,7 +43,7 @@ export interface PollOptions {
   /** Whether `latency` applies to a failed attempt that began at this time. */
   readonly isUnderCut?: (askedMs: number) => boolean;
   readonly faults?: () => readonly FaultPeriod[];
-  /** Called after each attempt, with its start time if it succeeded. */
+  /** Called after each attempt, with the attempt's start time if the attempt succeeded. */
   readonly onAttempt?: (goodMs: number | null, isViolated: boolean) => void;
   /** Called after each attempt, with whether the current outage has exceeded the probe's limit by `lingerMinMs`. */
   readonly onOutage?: (staysDown: boolean) => void;

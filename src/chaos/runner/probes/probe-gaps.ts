@@ -1,4 +1,6 @@
-/** Records the times in which a probe had no good response, so that they can be compared with the heals. Pure. */
+/**
+ * Records the times in which a probe had no good response, so that these times can be compared with the heals. Pure.
+ */
 import type { Span } from '../../result/result.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';
 
@@ -31,7 +33,7 @@ export class ProbeGaps {
     const tookMs = answeredMs - askedMs;
     if (this.#downSinceMs !== null)
       this.#gaps.push({ fromMs: this.#downSinceMs, toMs: answeredMs, lastGoodMs: this.#lastGoodMs });
-    // A request to a paused server does not fail if the heal comes before its timeout.
+    // A request to a paused server does not fail if the heal comes before the request's timeout.
     else if (tookMs >= 2 * this.#fastestMs + delayMinMs) this.#gaps.push({ fromMs: askedMs, toMs: answeredMs });
     this.#downSinceMs = null;
     this.#lastGoodMs = askedMs;

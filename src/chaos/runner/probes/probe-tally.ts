@@ -1,4 +1,4 @@
-/** Aggregates the attempts of a probe in bounded memory, and checks them against its limits. Pure. */
+/** Aggregates the attempts of a probe in bounded memory, and checks the attempts against the probe's limits. Pure. */
 
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { AttemptFailure } from '../../../supervisor/ready/check.ts';
@@ -9,7 +9,7 @@ import { addWrongAnswers, type WrongAnswers, wrongAnswerText } from '../../resul
 import type { PolledProbe } from '../../scenario/scenario.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';
 
-/** With more spans than this, the two that are closest become one. Verdicts do not depend on them. */
+/** With more spans than this, the two closest spans are merged. Verdicts do not depend on the spans. */
 export const spansMax = 200;
 
 /** A probe without `outage` has this long to come back after a heal. */
@@ -53,7 +53,7 @@ export class ProbeTally {
   readonly #weights = { all: 0, good: 0, timed: 0, slow: 0 };
   /** Present if the slowest response was an error. */
   #slowestFailure: AttemptFailure | undefined;
-  /** Wrong answers: all of them, those that faults excuse, and the first one to an invariant. */
+  /** Wrong answers: all wrong answers, the answers that faults excuse, and the first wrong answer to an invariant. */
   #wrong: WrongAnswers | undefined;
   #excusedWrong: WrongAnswers | undefined;
   #violation: { readonly when: Span; readonly failure: AttemptFailure } | null = null;
@@ -96,7 +96,10 @@ export class ProbeTally {
     return (this.#outageProblem() ?? this.#shareProblem()) === null ? this.#wrong : this.#excusedWrong;
   }
 
-  /** Records an attempt that is not an outage, and ends any open one. It can still be wrong, or slow under a cut. */
+  /**
+   * Records an attempt that is not an outage, and ends any open outage. The attempt can still be wrong, or slow under a
+   * cut.
+   */
   excuse(attempt: Attempt): void {
     const { askedMs, answeredMs, result, isUnderCut } = attempt;
     this.#excused++;
@@ -160,7 +163,7 @@ export class ProbeTally {
     return Math.max(this.#probe.everyMs, answeredMs - askedMs);
   }
 
-  /** Begins an outage, or makes the open one last until the end of this one. */
+  /** Begins an outage, or makes the open outage last until the end of this attempt. */
   #extend(attempt: Streak, isOverdue: boolean): void {
     const { toMs } = attempt;
     const before = this.#open ?? { ...attempt, isOverdue, last: attempt, longest: attempt };
@@ -200,7 +203,7 @@ export class ProbeTally {
     return { outcome: 'passed', detail: facts.join('; '), coverage };
   }
 
-  /** Returns what the first problem is about. The time of an outage ends when it has become too long. */
+  /** Returns what the first problem is about. The time of an outage ends when the outage has become too long. */
   #cause(): {
     readonly code: CheckCode;
     readonly when: Span;
@@ -284,7 +287,7 @@ export class ProbeTally {
     return `${clockText(outage.fromMs - this.#startMs)}: ${lasting.message}${earlier}`;
   }
 
-  /** The first error of an outage is often just that of a restart. */
+  /** The first error of an outage is often just the error of a restart. */
   #lastingFailure(outage: Outage): AttemptFailure {
     return (outage === this.#open ? outage.last : outage.longest).failure;
   }
@@ -303,12 +306,12 @@ function lengthOf({ fromMs, toMs }: Span): number {
   return toMs - fromMs;
 }
 
-/** Rounds down, so that a share below its limit never reads as equal to it. */
+/** Rounds down, so that a share below its limit never reads as equal to the limit. */
 function percentText(percent: number): string {
   return `${Math.floor(percent * 100) / 100}%`;
 }
 
-/** Appends a span that ends no earlier than the others, and keeps at most `spansMax`. */
+/** Appends a span that ends no earlier than the other spans, and keeps at most `spansMax`. */
 export function addSpan(spans: Span[], span: Span): void {
   spans.push(span);
   const gaps = spans.slice(1).map(({ fromMs }, at) => fromMs - (spans[at]?.toMs ?? fromMs));

@@ -50,7 +50,10 @@ export class Probes {
   #hasStarted = false;
   #isSettling = false;
 
-  /** Begins to read the output of the processes, so that a line counts even if it is printed during their start. */
+  /**
+   * Begins to read the output of the processes, so that a line counts even if the line is printed during the processes'
+   * start.
+   */
   constructor(probes: readonly Probe[], context: ProbesContext, startMs: number) {
     this.#context = context;
     this.#startMs = startMs;
@@ -76,7 +79,7 @@ export class Probes {
     });
   }
 
-  /** The processes at whose PORT a probe has failed, and those that have printed a forbidden line. */
+  /** The processes at whose PORT a probe has failed, and the processes that have printed a forbidden line. */
   get culprits(): readonly string[] {
     const asked = this.#failed.flatMap((probe) => this.#processesOf(probe));
     return [...asked, ...this.#watches.flatMap(({ culprit }) => culprit ?? [])];
@@ -88,7 +91,10 @@ export class Probes {
     );
   }
 
-  /** Returns false, and ends the run, if a probe names a server of development. The variables of a ready check are its own. */
+  /**
+   * Returns false, and ends the run, if a probe names a server of development. A ready check is exempt, because it has
+   * variables of its own.
+   */
   areAdmitted(): boolean {
     const context = this.#context;
     return this.#polled.every(

@@ -52,8 +52,9 @@ export class Startup {
   }
 
   /**
-   * After a failed start: returns the declared cluster that its own addresses may have kept from forming, if any. It
-   * has no leader, a member is not ready, or a task that depends on a member, such as a join, has not finished.
+   * After a failed start: returns the declared cluster that its own addresses may have kept from forming, if any. Such
+   * a cluster has no leader, a member is not ready, or a task that depends on a member, such as a join, has not
+   * finished.
    */
   unformedCluster(): string | undefined {
     const now = this.#run.observer.observation();
@@ -91,8 +92,8 @@ export class Startup {
   }
 
   /**
-   * Call this when the first instance of a process has exited. If the relay has declined the TLS that it requires, and no
-   * fault has been injected, this starts it again and resolves to true. Never rejects.
+   * Call this when the first instance of a process has exited. If the relay has declined the TLS that the process
+   * requires, and no fault has been injected, this method starts the process again and resolves to true. Never rejects.
    */
   restartWithTls(process: SupervisedProcess): Promise<boolean> {
     const restart = this.#tlsRestarts.get(process) ?? this.#restartIfDeclined(process);
@@ -104,7 +105,7 @@ export class Startup {
     const [{ relay, supervisor }, { name }] = [this.#run, process.spec];
     const recordsWrites = this.#request.scenario.actions.some(({ atomic }) => atomic);
     if (relay === null || !recordsWrites || this.#context.faults.periods.length > 0) return false;
-    // A failure of the relay is reported by the next step that needs it.
+    // A failure of the relay is reported by the next step that needs the relay.
     const fallbacks = await relay.calls.tlsFallbacks().catch(() => []);
     if (!fallbacks.some(({ caller }) => caller === name)) return false;
     await supervisor.execute({ command: 'start', names: [name] });
@@ -112,8 +113,8 @@ export class Startup {
   }
 
   /**
-   * Starts all processes but the application. Only the etcds and what they wait for start before authentication and the
-   * setup.
+   * Starts all processes but the application. Only the etcds and what the etcds wait for start before authentication
+   * and the setup.
    */
   async #startCluster(): Promise<Result<void, string>> {
     const { scenario, progress } = this.#request;
@@ -148,7 +149,10 @@ export class Startup {
     return started.ok && !this.#setup.hasFailed() ? this.#untilReady(others) : started;
   }
 
-  /** Starts those that have never run. If a kill is aimed at the start of one, waits for the kill and heals it. */
+  /**
+   * Starts the processes that have never run. If a kill is aimed at the start of such a process, waits for the kill and
+   * heals the kill.
+   */
   async #startNew(processes: readonly SupervisedProcess[]): Promise<Result<void, string>> {
     const { supervisor, faults } = this.#run;
     const names = processes.flatMap(({ starts, dormant, spec }) => (starts === 0 && !dormant ? spec.name : []));
@@ -170,7 +174,7 @@ export class Startup {
     this.#wasInterrupted = !this.#setup.hasFailed();
     const healed = await faults.execute({ type: 'heal', ids });
     await starting;
-    // Those that waited for the killed process may have given up.
+    // Processes that waited for the killed process may have given up.
     return healed.ok ? this.#startNew(processes) : healed;
   }
 
@@ -200,8 +204,8 @@ export class Startup {
   }
 
   /**
-   * A process that does not find its files may expect to run in the folder of its Procfile, as commands run in that of
-   * the scenario.
+   * A process that does not find its files may expect to run in the folder of its Procfile, as commands run in the
+   * folder of the scenario.
    */
   #folderHint(): string {
     const { scenario, file, flags } = this.#request;
@@ -214,8 +218,8 @@ export class Startup {
   }
 
   /**
-   * Waits until the declared clusters have a leader, and one that runs elsewhere is whole. An etcd here has a leader
-   * when it is ready.
+   * Waits until the declared clusters have a leader, and a cluster that runs elsewhere is whole. An etcd here has a
+   * leader when it is ready.
    */
   async #untilLed(): Promise<Result<void, string>> {
     const { observer, remote } = this.#run;

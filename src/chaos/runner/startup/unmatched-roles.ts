@@ -6,7 +6,7 @@ import { quoted } from '../../../base/shortened.ts';
 /** Members may respond with other words while they start or campaign, so the hint waits for so long. */
 export const unmatchedGraceMs = 5_000;
 
-/** `responses` has the unmatched response of each member that has one. Returns null if there is none. */
+/** `responses` has the unmatched response of each member that has such a response. Returns null if there is none. */
 export function unmatchedRolesText(cluster: string, responses: ReadonlyMap<string, string>): string | null {
   if (responses.size === 0) return null;
   const clauses = [...groupBy([...responses], ([, response]) => response)].map(

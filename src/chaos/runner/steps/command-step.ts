@@ -28,7 +28,7 @@ const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
 const silentSuccess = describeExit({ code: 0, signal: null });
 const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
 
-/** Runs a command with the endpoints of the members that it is meant for. */
+/** Runs a command with the endpoints of the members that the command is meant for. */
 export async function runCommandStep(
   task: Extract<Task, { type: 'run' | 'etcdctl' }>,
   context: StepContext,
@@ -47,7 +47,7 @@ export async function runCommandStep(
   if (!bundled.ok) return { outcome: 'inconclusive', detail: bundled.error };
   const etcdctl = join(bundled.value.last, 'etcdctl');
   const script = `${shellWord(etcdctl)} ${task.line}`;
-  // The flags of a command after `&&` or `|` are not those of this etcdctl.
+  // The flags of a command after `&&` or `|` are not the flags of this etcdctl.
   const commands = parseShell(script).flatMap((statement) => statement.commands);
   const ownWords = commands[0]?.words.join(' ') ?? '';
   const hasEndpoints = endpointsFlag.test(ownWords);

@@ -1,18 +1,21 @@
-/** Notices a fault that has begun so late that another, which it was written to overlap, was already over. Pure. */
+/**
+ * Notices a fault that has begun so late that another fault, which the late fault was written to overlap, was already
+ * over. Pure.
+ */
 import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 
-/** A step that has injected faults. Its times are on the clock of the run. */
+/** A step that has injected faults. The step's times are on the clock of the run. */
 export interface FaultStep {
   readonly text: string;
   /** When the step began, or should have by its `at`. */
   readonly startMs: number;
   readonly injectedMs: number;
-  /** Its `for`, if it has one. */
+  /** The step's `for`, if any. */
   readonly forMs: number | undefined;
 }
 
-/** Steps whose times meet within this were written to follow each other. */
+/** Steps whose times meet within this tolerance were written to follow each other. */
 const toleranceMs = 50;
 
 export class Overlaps {
@@ -23,7 +26,7 @@ export class Overlaps {
     this.#ended.push({ ...step, endMs });
   }
 
-  /** Returns a warning if the faults of this step have missed those of another. Otherwise null. */
+  /** Returns a warning if the faults of this step have missed the faults of another step. Otherwise null. */
   warningFor({ text, startMs, injectedMs, forMs }: FaultStep): Qualifier | null {
     const since = this.#ended.findLastIndex(({ endMs }) => endMs <= startMs) + 1;
     const missed = this.#ended.slice(since).find((other) => {

@@ -77,7 +77,8 @@ async function watchRecovery(
 
 /**
  * Returns how much longer to watch the processes that have a restart policy and have started since the first fault.
- * Such an instance may be the first of a crash loop, so it needs the same minimum uptime as one that follows a crash.
+ * Such an instance may be the first of a crash loop, so it needs the same minimum uptime as an instance that follows a
+ * crash.
  */
 function missingUptimeMs(context: RecoveryContext): number {
   const firstFaultMs = context.faults.periods[0]?.fromMs ?? Infinity;
@@ -88,7 +89,9 @@ function missingUptimeMs(context: RecoveryContext): number {
   return Math.max(0, ...startsMs.map((startMs) => startMs + uptimeMinMs - context.clock.monotonicMs()));
 }
 
-/** Waits until each restarted process has stayed up, or one is in a crash loop. Empty if the run has ended early. */
+/**
+ * Waits until each restarted process has stayed up, or a process is in a crash loop. Empty if the run has ended early.
+ */
 export async function untilStable(
   { progress }: RecoveryRequest,
   context: RecoveryContext,
@@ -106,7 +109,7 @@ export async function untilStable(
   return [];
 }
 
-/** Waits until all members have caught up and all other processes are ready, except those that have exited. */
+/** Waits until all members have caught up and all other processes are ready, except the processes that have exited. */
 async function untilRecovered(
   { progress, interrupted }: RecoveryRequest,
   context: RecoveryContext,
@@ -118,7 +121,7 @@ async function untilRecovered(
   let crashed: string | undefined;
   const problemOf = (now: Observation) => {
     const readiness = readinessNow(applicationProcesses(context));
-    // A process that is not ready may depend on any crashed one.
+    // A process that is not ready may depend on any crashed process.
     [crashed] = readiness.type === 'ready' ? context.lostMembers : crashes.lost;
     if (crashed !== undefined) return null;
     return (hasCluster(now) ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);

@@ -1,4 +1,4 @@
-/** Carries out a `sequence`: steps that steer a Raft into one state, and start again if that is not reached. */
+/** Carries out a `sequence`: steps that steer a Raft into one state, and start again if that state is not reached. */
 import { counted } from '../../../base/english.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { MemberReports } from '../../../faults/elections/contest.ts';
@@ -38,10 +38,10 @@ const recoveryTimeoutMs = 30_000;
 const recoveryMinMs = 5_000;
 const connectTimeoutMs = 6_000;
 const failoverTimeoutMs = 30_000;
-/** In election timeouts: how long the members get to catch up, if they do not report that. */
+/** In election timeouts: how long the members get to catch up, if the members do not report their progress. */
 const restTime = 0.5;
 
-/** Leaves no fault active. A failed step ends it with a pass, because that step has a result of its own. */
+/** Leaves no fault active. A failed step ends the sequence with a pass, because that step has a result of its own. */
 export function runSequence(
   task: Extract<Task, { type: 'sequence' }>,
   tools: SequenceTools,
@@ -92,8 +92,8 @@ function sendsTimedRead({ task }: PlannedStep): boolean {
 }
 
 /**
- * Whether the leader, which `elect` has just failed to depose, keeps its term for as long again. One that was only slow
- * steps down meanwhile. The faults of the try must still be active.
+ * Whether the leader, which `elect` has just failed to depose, keeps its term for as long again. A leader that was only
+ * slow steps down meanwhile. The faults of the try must still be active.
  */
 async function leadsOn({ members }: SequenceTools, electionMs: number): Promise<boolean> {
   const reignIn = (standings: MemberReports): string => {
@@ -107,7 +107,10 @@ async function leadsOn({ members }: SequenceTools, electionMs: number): Promise<
   return !ended.ok;
 }
 
-/** Resolves to the election timeout, when the cluster is whole. `triedMs` is the start of the last try, which may have waited for that already. */
+/**
+ * Resolves to the election timeout, when the cluster is whole. `triedMs` is the start of the last try, which may have
+ * waited for a whole cluster already.
+ */
 async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Result<number, Miss>> {
   const { members } = tools;
   const unrecovered = await untilRecovered(tools, triedMs);
@@ -120,7 +123,9 @@ async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Re
   return electionMs;
 }
 
-/** Measures failovers until they decide the election timeout, and lets the members recover after each. */
+/**
+ * Measures failovers until the samples decide the election timeout, and lets the members recover after each failover.
+ */
 async function measureTimeout(tools: SequenceTools): Promise<Result<number, Miss>> {
   const samples: FailoverSample[] = [];
   for (;;) {

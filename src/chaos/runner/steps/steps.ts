@@ -64,10 +64,10 @@ export class StepRunner {
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
   readonly #lasting = new Set<Promise<void>>();
-  /** The kills that wait for a file call, by id, each with the index of its result. */
+  /** The kills that wait for a file call, by id, each with the index of the kill's result. */
   readonly #aimed = new Map<string, number>();
   readonly #steering: Steering | undefined;
-  /** The try of the running sequence. Null outside one. */
+  /** The try of the running sequence. Null outside a sequence. */
   #try: number | null = null;
   #isInSequence = false;
   #hasStopped = false;
@@ -149,13 +149,13 @@ export class StepRunner {
   }
 
   /**
-   * Lets the faults last for the time that they were given, and heals all that are left then. Returns early if
-   * `stopped` aborts, because the run heals everything as it closes.
+   * Lets the faults last for the time that the faults were given, and heals all faults that are left then. Returns
+   * early if `stopped` aborts, because the run heals everything as it closes.
    */
   async heal(stopped: AbortSignal): Promise<Result<void, string>> {
     const { run, interrupted } = this.#context;
     await this.awaitAimedKills();
-    // An expired fault can still be active if undoing it needs members that another fault keeps down.
+    // An expired fault can still be active if undoing the fault needs members that another fault keeps down.
     const isLasting = () => run.faults.faults().some(({ healsMs }) => healsMs !== null && healsMs > this.#clock.now());
     while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
       await Promise.race([run.changed(1_000), ...this.#lasting]);
@@ -179,7 +179,7 @@ export class StepRunner {
     return ok(undefined);
   }
 
-  /** Completes the result of each step that has aimed a kill, when its file call has come or is overdue. */
+  /** Completes the result of each step that has aimed a kill, when the kill's file call has come or is overdue. */
   async awaitAimedKills(): Promise<void> {
     for (const [id, at] of this.#aimed) {
       if (this.#hasStopped) return;
@@ -230,7 +230,7 @@ export class StepRunner {
     });
   }
 
-  /** The step that misses its state counts as passed, because the result of the sequence reports it. */
+  /** The step that misses its state counts as passed, because the result of the sequence reports the miss. */
   async #tryOnce(sequence: PlannedStep, steps: readonly PlannedStep[], number: number): Promise<StepResult | null> {
     const first = this.#results.length;
     this.#try = number;
@@ -258,7 +258,7 @@ export class StepRunner {
     return absence;
   }
 
-  /** `dueMs` is the time of its `at`, which earlier steps may have overrun. */
+  /** `dueMs` is the time of the step's `at`, which earlier steps may have overrun. */
   async #single(step: PlannedStep, task: Single, dueMs: number | null): Promise<void> {
     const startMs = this.#clock.monotonicMs();
     this.#progress.begin(step.text, step.line);
@@ -276,7 +276,7 @@ export class StepRunner {
     if (done.outcome === 'passed') this.#qualifyPass(task, { fromMs, toMs: this.#clock.monotonicMs() }, line);
     const endMs = done.healsMs ?? this.#clock.monotonicMs() + expectWithinMs;
     const answers = done.outcome === 'passed' ? await this.#expect(step, endMs) : [];
-    // The steps of a sequence are the story of its failure, so the one that was cut short is kept, without a verdict.
+    // The steps of a sequence are the story of its failure, so the step that was cut short is kept, without a verdict.
     const isCutShort = this.#context.interrupted.aborted;
     if (isCutShort && this.#try === null) return;
     const at = this.#results.length;
@@ -314,7 +314,7 @@ export class StepRunner {
     const fromMs = this.#clock.monotonicMs();
     const answers = await checkAnswers(expect, this.#context, endMs);
     for (const { kind, outcome, subject = '', when } of answers) {
-      // A refusal is confirmed by a timeout, and the end of a fault cannot have caused it.
+      // A refusal is confirmed by a timeout, and the end of a fault cannot have caused that timeout.
       if (outcome !== 'passed' || subject === 'refuses' || when === undefined) continue;
       this.#context.metExpectations.push({ subject, atMs: when.toMs });
       this.#warnIfLate({ check: kind, fromMs, toMs: when.toMs }, line);
@@ -388,7 +388,7 @@ export class StepRunner {
       if (result !== undefined) this.#results[at] = { ...result, endMs: this.#clock.monotonicMs() };
       const aftermath = isArmed ? this.#context.faults.timeline.of(id)?.fault.aftermath : undefined;
       for (const gap of aftermath?.gaps ?? []) this.#context.qualify('partial-fault', gap, result?.line);
-      // An armed fault passes its step before it has had an effect.
+      // An armed fault passes its step before the fault has had an effect.
       if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
         this.#note(
           { ...result, outcome: 'inconclusive', detail: aftermath?.summary ?? `no call was hit: ${result.detail}` },
@@ -399,7 +399,10 @@ export class StepRunner {
     this.#lasting.add(completed);
   }
 
-  /** In a sequence, a wait that times out may have met a bug. If the members were only slow, it gets a second chance. */
+  /**
+   * In a sequence, a wait that times out may have met a bug. If the members were only slow, the wait gets a second
+   * chance.
+   */
   async #doOrExamine(task: Single): Promise<Done> {
     const doing = this.#do(task);
     const awaited = awaitedBy(task);
