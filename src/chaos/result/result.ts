@@ -1,4 +1,4 @@
-/** The result of a scenario. Reports are made from it, and `result.json` contains it. */
+/** The result of a scenario. Reports are made from this result, which `result.json` contains. */
 
 import type { Qualifier } from '../../base/qualifier.ts';
 import type { Platform } from '../../base/system/platform.ts';
@@ -44,7 +44,7 @@ export interface ScenarioResult {
   readonly steps: readonly StepResult[];
   /** Everything that was expected of the cluster and of the application. */
   readonly checks: readonly CheckResult[];
-  /** What each probe has seen. Its verdict is among the checks. Absent if the scenario could not run. */
+  /** What each probe has seen. A probe's verdict is among the checks. Absent if the scenario could not run. */
   readonly probes?: readonly ProbeResult[];
   /** The faults in the order in which they began. Absent if the scenario could not run. */
   readonly faults?: readonly FaultPeriod[];
@@ -62,23 +62,26 @@ export interface ScenarioResult {
   readonly flags?: readonly string[];
   /** The calls of the last action that ran `under` faults. */
   readonly calls?: CallSequence;
-  /** If it has failed: the members that reported a lower term after a restart than before. Absent if there are none. */
+  /**
+   * If the scenario has failed: the members that reported a lower term after a restart than before. Absent if there are
+   * none.
+   */
   readonly forgetfulMembers?: readonly string[];
   /** The ids of the clusters in which another member has taken over, or a later term has had a leader. Absent if there are none. */
   readonly failedOver?: readonly string[];
-  /** If it has failed: what was observed of the members, in order. Absent if there are none. */
+  /** If the scenario has failed: what was observed of the members, in order. Absent if there are none. */
   readonly memberEvents?: readonly MemberEvent[];
   /** What qualifies the outcome. A blocker is also among the checks. Absent if there is nothing. */
   readonly qualifiers?: readonly Qualifier[];
   /** The released form of `qualifiers`: the place and the text of each warning. Absent if there are none. */
   readonly warnings?: readonly string[];
-  /** Who has called whom. Only a scenario with `fair: true` has it. */
+  /** Who has called whom. Only a scenario with `fair: true` has this field. */
   readonly topology?: ReportedTopology;
 }
 
 /** A member has restarted, become the leader, or installed a snapshot. */
 export interface MemberEvent {
-  /** When it was observed, on the clock of the history. */
+  /** When the event was observed, on the clock of the history. */
   readonly atMs: number;
   readonly member: string;
   readonly type: 'restart' | 'leader' | 'snapshot';
@@ -99,24 +102,24 @@ export interface Span {
 
 /** A fault, from its injection until it was over. */
 export interface FaultPeriod extends Span {
-  /** The verb of its command, such as `kill`. */
+  /** The verb of the fault's command, such as `kill`. */
   readonly type: string;
-  /** The arguments that inject it, such as `kill etcd1`. */
+  /** The arguments that inject the fault, such as `kill etcd1`. */
   readonly command: string;
-  /** What it did, for people. */
+  /** What the fault did, for people. */
   readonly text: string;
   /** What `stale-primary` had left behind at its heal. */
   readonly aftermath?: Aftermath;
-  /** Present if a step with the target `all` has injected it. The faults of one such step have one `id`. */
+  /** Present if a step with the target `all` has injected the fault. The faults of one such step have the same `id`. */
   readonly partOf?: { readonly id: number; readonly command: string };
 }
 
 /** A probe, and the time in which it ran. */
 export interface ProbeResult extends Span {
   readonly name: string;
-  /** The processes whose ports or ready check it uses. Absent for a probe of output. */
+  /** The processes whose ports or ready check the probe uses. Absent for a probe of output. */
   readonly processes?: readonly string[];
-  /** Its outages, slow responses or forbidden lines. If there are very many, adjacent ones are merged. */
+  /** The probe's outages, slow responses or forbidden lines. If there are very many, adjacent spans are merged. */
   readonly bad: readonly Span[];
   /** Absent for a probe of output. */
   readonly responses?: ResponseCounts;
@@ -137,7 +140,7 @@ export interface StepResult {
   readonly text: string;
   /** The step without its random choices, so that CI systems can track it across runs. */
   readonly name: string;
-  /** The line of the scenario that it comes from. */
+  /** The line of the scenario that the step comes from. */
   readonly line: number;
   /** `pause` is a wait for a time. Absent for a group of steps. */
   readonly action?:
@@ -152,30 +155,33 @@ export interface StepResult {
     | 'state'
     | 'writes'
     | 'reads';
-  /** Present if it has passed although it did less than it says: an optional sequence, or too few writes. */
+  /** Present if the step has passed although it did less than it says: an optional sequence, or too few writes. */
   readonly isPartial?: true;
   /** With `until: appended`: how many writes found no free client. Absent if all were sent. */
   readonly unsentWrites?: number;
   /** With `until: elected`: present if nobody has voted, because the member has not stepped down as the leader. */
   readonly isUndeposed?: true;
-  /** In a sequence: the number of its try, from 1. */
+  /** In a sequence: the number of the step's try, from 1. */
   readonly try?: number;
   /** What a member was seen to do in this step, such as `n3 voted for n1 in term 4`. */
   readonly observed?: string;
-  /** The name of the check in its `expect` that has not passed, although the step's own action has. */
+  /** The name of the check in the step's `expect` that has not passed, although the step's own action has. */
   readonly unmetExpectation?: string;
   /** What a `wait` waited for. */
   readonly until?: Milestone;
-  /** With `until: failover`: how long it took until another member led. Null if the others did not take over. */
+  /**
+   * With `until: failover`: how long the failover took until another member led. Null if the other members did not take
+   * over.
+   */
   readonly failover?: { readonly cluster: string; readonly electionMs: number | null };
   /** On the clock of the history. */
   readonly startMs: number;
   /** When the step was done and, if it was a fault, healed. */
   readonly endMs: number;
   readonly outcome: Outcome;
-  /** What happened: `etcd2 is killed (after 4 ms)`, or why it failed. */
+  /** What happened: `etcd2 is killed (after 4 ms)`, or why the step failed. */
   readonly detail: string;
-  /** The time that decided the outcome, if that is not all of the step. */
+  /** The time that decided the outcome, if that time is not all of the step. */
   readonly when?: Span | undefined;
 }
 
@@ -189,7 +195,7 @@ export type CheckKind =
   | 'recovery'
   | 'search'
   | 'trial'
-  // A qualifier that prevents a pass. Its code is the subject.
+  // A qualifier that prevents a pass. The qualifier's code is the subject.
   | 'blocker'
   | 'warning'
   // What is watched throughout a run.
@@ -248,9 +254,12 @@ interface CheckDetails {
   readonly detail: string;
   /** The few operations that contradict each other, in their order. */
   readonly witness?: readonly WitnessEntry[];
-  /** If a workload's history has stale reads, but no worse: the strongest consistency that it has. */
+  /** If a workload's history has stale reads, but no worse: the strongest consistency that the history has. */
   readonly stillHolds?: Consistency | undefined;
-  /** What a cluster lacks that has failed `progress` or `recovery`. Its leader refuses a `write`, or gives it no `response`. */
+  /**
+   * What a cluster lacks that has failed `progress` or `recovery`. The cluster's leader refuses a `write`, or gives a
+   * write no `response`.
+   */
   readonly lacks?: 'leader' | 'write' | 'response' | 'catch-up' | undefined;
   /** The attempt that has made a probe or an expectation fail. */
   readonly failure?: AttemptFailure | undefined;
@@ -261,17 +270,20 @@ interface CheckDetails {
   readonly backAfterMs?: number;
   /** Set if a probe was watched well past its limit, and did not come back. */
   readonly staysDown?: true;
-  /** Set if the check has no limit, so that it only reports a figure. */
+  /** Set if the check has no limit, so that the check only reports a figure. */
   readonly isMeasurement?: true;
   /** The output with which a crashed process has said why it exited. */
   readonly error?: string;
   /** The first line of output that a `never` probe has matched. */
   readonly line?: string;
-  /** The time that decided the outcome. Absent if that is the whole run. */
+  /** The time that decided the outcome. Absent if that time is the whole run. */
   readonly when?: Span | undefined;
 }
 
-/** What a check has found. `passed` only means that it found no violation: `judge` decides whether that is enough. */
+/**
+ * What a check has found. `passed` only means that the check found no violation: `judge` decides whether the coverage
+ * is enough.
+ */
 export type Conclusion = CheckDetails &
   (
     | { readonly outcome: 'passed'; readonly coverage: Coverage }
@@ -284,14 +296,14 @@ export interface CheckResult extends CheckDetails {
   /** `lost writes`, `http http://localhost:3000/health`… */
   readonly name: string;
   readonly kind: CheckKind;
-  /** The probe, process, URL, command or property that was checked. Null if the kind says it all. */
+  /** The probe, process, URL, command or property that was checked. Null if the kind says everything. */
   readonly subject: string | null;
   readonly outcome: Outcome;
   /** Null if the check has passed. */
   readonly code: CheckCode | null;
   /** Present if the check has failed. */
   readonly concerns?: Concern;
-  /** What the check has observed. Empty if it has failed, or could not be carried out. */
+  /** What the check has observed. Empty if the check has failed, or could not be carried out. */
   readonly coverage: readonly Count[];
   readonly witness: readonly WitnessEntry[];
 }
@@ -339,7 +351,7 @@ export function spanOf(witness: readonly WitnessEntry[]): Span | undefined {
 
 const bySeverity: readonly Outcome[] = ['failed', 'inconclusive', 'passed'];
 
-/** Returns the outcome of a whole from those of its parts. */
+/** Returns the outcome of a whole from the outcomes of its parts. */
 export function severest(outcomes: readonly Outcome[]): Outcome {
   return bySeverity.find((outcome) => outcomes.includes(outcome)) ?? 'passed';
 }
