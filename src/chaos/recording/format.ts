@@ -1,5 +1,6 @@
 /**
- * The format of recordings: a supervisor's observations of a run, as NDJSON. docs/reference/recording.md describes it.
+ * The format of recordings: a supervisor's observations of a run, as NDJSON. docs/reference/recording.md describes the
+ * format.
  *
  * `at` is in milliseconds on the clock of the history (`performance.timeOrigin + performance.now()`), which is
  * monotonic. Timestamps named `…Ms` use the wall clock, as in `supervisor/observe/model.ts`. A reader skips unknown
@@ -163,7 +164,7 @@ const link = z.object({
   rttMs: number.nullable(),
 });
 
-/** The leader of a declared cluster has changed, or the members that claim to lead it. */
+/** The leader of a declared cluster has changed, or the members that claim to lead the cluster. */
 const cluster = z.object({
   type: z.literal('cluster'),
   at: number,
@@ -211,14 +212,14 @@ const message = z.object({
   from: text,
   to: text,
   term: number,
-  // Those that are 0 or false are left out.
+  // Fields that are 0 or false are left out.
   logTerm: number.default(0),
   index: number.default(0),
   commit: number.default(0),
   reject: z.boolean().default(false),
   entries: number.default(0),
   contextBytes: number.default(0),
-  /** With a request for votes: for how long its sender had heard nothing from a leader. */
+  /** With a request for votes: for how long the request's sender had heard nothing from a leader. */
   silentMs: number.optional(),
 });
 
@@ -228,9 +229,9 @@ const step = z.object({
   at: number,
   /** The step as a person would type it. */
   text,
-  /** Its line in the scenario. */
+  /** The step's line in the scenario. */
   line: number,
-  /** Null when it begins. */
+  /** Null when the step begins. */
   outcome: outcome.nullable(),
   detail: text,
 });
@@ -241,16 +242,16 @@ const raftLog = z.object({
   replaced: z.object({ from: number, to: number, inTerm: number }).optional(),
 });
 
-/** The state that a step has reached, in a run of `chaos watch`. The facts before it are up to date. */
+/** The state that a step has reached, in a run of `chaos watch`. The facts before this record are up to date. */
 const state = z.object({
   type: z.literal('state'),
   at: number,
-  /** `start` and `miss` are about a try of a sequence: it begins, or has missed its state. */
+  /** `start` and `miss` are about a try of a sequence: the try begins, or has missed its state. */
   kind: z.enum(['step', 'start', 'miss']),
   /** The step as a person would type it. */
   text,
   say: text.optional(),
-  /** The try of the sequence. Absent outside one. */
+  /** The try of the sequence. Absent outside a sequence. */
   try: number.optional(),
   /** The Raft logs of the bundled members, by name. */
   logs: z.record(text, raftLog),
@@ -259,7 +260,7 @@ const state = z.object({
 /** The number of records that are missing here, because the disk did not keep up. All facts follow again. */
 const missed = z.object({ type: z.literal('missed'), at: number, count: number });
 
-/** The last line. Without it, the recorder was killed. */
+/** The last line. Without this record, the recorder was killed. */
 const end = z.object({ type: z.literal('end'), at: number });
 
 export const headingSchema = heading;

@@ -21,7 +21,7 @@ import type { RecordedRun } from './read.ts';
 
 /** What is known of processes and links after some of the records. */
 interface Frame {
-  /** How many records it includes. */
+  /** How many records the frame includes. */
   readonly count: number;
   readonly processes: ReadonlyMap<string, ProcessFacts>;
   /** Keyed by both names. */
@@ -42,7 +42,7 @@ const emptyFrame: Frame = {
   services: new Map(),
 };
 
-/** A moment is found from the last frame before it, so a frame saves work and costs memory. */
+/** A moment is found from the last frame before that moment, so a frame saves work and costs memory. */
 const recordsPerFrame = 512;
 /** The time between two samples of the lag. */
 const lagSampleMs = 1_000;
@@ -68,10 +68,10 @@ const noProcess: Omit<ProcessFacts, 'name'> = {
 type RecordOf<Type> = Extract<RecordingRecord, { readonly type: Type }>;
 
 export class Replay {
-  /** The first and the last moment of the recording, on its clock. */
+  /** The first and the last moment of the recording, on the recording's clock. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** The wall clock at 0 of that clock. */
+  /** The wall clock at 0 of the recording's clock. */
   readonly #wallMs: number;
   /** In the order of time, like the lists below. */
   readonly #records: readonly RecordingRecord[];
@@ -91,8 +91,8 @@ export class Replay {
   }
 
   /**
-   * Returns the observation at a time on the recording's clock. Its own timestamps use the wall clock. Events and
-   * messages are capped as in a live run, unless `isWhole` is set.
+   * Returns the observation at a time on the recording's clock. The observation's own timestamps use the wall clock.
+   * Events and messages are capped as in a live run, unless `isWhole` is set.
    */
   observationAt(atMs: number, isWhole = false): Observation {
     const { processes, links, calls, clusters, services, formerMembers } = this.#frameAt(
@@ -196,7 +196,7 @@ export class Replay {
   }
 }
 
-/** Returns the records up to a moment, of those that are in the order of time. */
+/** Returns the records up to a moment. `records` must be in the order of time. */
 function until<T extends RecordingRecord>(records: readonly T[], atMs: number): readonly T[] {
   const next = records.findIndex(({ at }) => at > atMs);
   return next < 0 ? records : records.slice(0, next);
