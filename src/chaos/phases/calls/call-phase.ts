@@ -63,11 +63,11 @@ export class CallPhase implements LivePhase<CallMove> {
   #profile: Profile | null = null;
   #hasWatched = false;
   #scope: AtomicScope | undefined;
-  /** Only the watch shows all writes, so each stack needs it. */
+  /** Only the watch shows all writes, so each stack needs the watch. */
   #hasLateWrites = false;
   #firstProposals: readonly Proposal<CallMove>[] = [];
   readonly #performed = new Set<CallTrial>();
-  /** The move of each execution under faults, by its id. */
+  /** The move of each execution under faults, by the execution's id. */
   readonly #moves = new Map<number, CallMove>();
   readonly #reviews: AtomicReview[] = [];
   /** The latest stack, until it has been reviewed. */
@@ -156,7 +156,7 @@ export class CallPhase implements LivePhase<CallMove> {
     return trial.every((move) => move.waitMs === 0 && move.faults.every((fault) => victimOf(fault) === null));
   }
 
-  /** A stored job may still complete, which withdraws its question. */
+  /** A stored job may still complete, which withdraws the question about the job. */
   needsStack(): boolean {
     return this.#stack?.atomicCheck(this.#action)?.hasStoredJob() === true;
   }
@@ -302,7 +302,7 @@ function addedMs({ faults, waitMs }: CallMove): number {
   }, waitMs);
 }
 
-/** These do not prevent a pass, because an update is meant to overwrite. */
+/** These gaps do not prevent a pass, because an update is meant to overwrite. */
 function overwriteGaps(entries: readonly CallEntry[]): readonly string[] {
   return entries
     .flatMap(({ checks }) => checks)

@@ -90,7 +90,7 @@ function trialWords(action: string, trial: CallTrial): string {
     .join(', then ');
 }
 
-/** Late calls can change the numbers of the others, so the call is looked up in the latest profile. */
+/** Late calls can change the numbers of the other calls, so the call is looked up in the latest profile. */
 function callOf(trial: CallTrial, profile: Profile | null): Pick<TrialResult, 'call'> {
   const [fault, another] = trial.flatMap(({ faults }) => faults);
   const number = profile?.sites.find(({ id }) => id === fault?.site.id)?.number;
@@ -129,7 +129,7 @@ function causeClause(action: string, { trial, ran, isDelayed }: Failure<CallMove
 
 /**
  * Returns a clause such as `web loses the response to call 6 of order: db "commit"`. `hitNumbers` are the positions of
- * the calls in the failed execution, which its diagram shows.
+ * the calls in the failed execution, which the execution's diagram shows.
  */
 export function trialClause(action: string, move: CallMove, hitNumbers: readonly number[] = []): string {
   const clauses = move.faults.map(({ site: { call, number }, command }, at) => {
@@ -180,7 +180,7 @@ export function missText({ faults }: CallMove, miss: string): string {
   return `${miss}. Make the action cause this call every time, or add "${pattern}" to explore.except`;
 }
 
-/** Accounts for every trial, so that the numbers add up to those that were announced. */
+/** Accounts for every trial, so that the numbers add up to the numbers that were announced. */
 function sweepSummary(entries: readonly Entry<CallMove>[], calls: string): readonly string[] {
   const untried = entries.filter((entry) => !hasRun(entry));
   const skipped = untried.filter(({ state }) => state === 'skipped').length;

@@ -43,7 +43,7 @@ export class ClusterPlan {
   readonly #unreplaced = new Map<string, { readonly cluster: string; readonly detail: string }>();
   /** The clusters whose leader has changed in any run. */
   readonly #failedOver = new Set<string>();
-  /** By cluster: why its replication is not cut. */
+  /** By cluster: why the cluster's replication is not cut. */
   readonly #ofReplication = new Map<string, Qualifier>();
 
   constructor(scenario: Scenario, exclusionsOf: ExclusionsOf, random: Random, sequences: readonly SequenceFile[] = []) {
@@ -203,7 +203,7 @@ export class ClusterPlan {
 
   /**
    * A storm waits until the essential trials have measured the failover time. On a cluster that an application calls,
-   * the other trials that are not essential wait too, so that the storm keeps its place among them.
+   * the other trials that are not essential wait too, so that the storm keeps its place among those trials.
    */
   startable(entries: readonly FaultEntry[], offered: readonly FaultEntry[]): readonly FaultEntry[] {
     const isOpen = ({ state }: FaultEntry) => state === 'waiting' || state === 'running';
@@ -222,7 +222,7 @@ export class ClusterPlan {
         seed === undefined ? `the election ${words} was ${detail}` : [],
       ),
     );
-    // Without `hold`, a fault lasts until `expect.failover` fails, unless the user has turned that off.
+    // Without `hold`, a fault lasts until `expect.failover` fails, unless the user has turned that check off.
     const isHoldShort = this.#scenario.explore.holdMs !== null;
     const unproven = [...this.#rafts.keys()].filter(
       (name) =>
@@ -267,7 +267,10 @@ function noSuccessorText(cluster: string, { explore, expect }: Scenario): string
   );
 }
 
-/** Returns the first sequence for each feature that the user has declared. Its code tends to be the least tested. */
+/**
+ * Returns the first sequence for each feature that the user has declared. Such a feature's code tends to be the least
+ * tested.
+ */
 function firstOfEachFeature(
   sequences: readonly ElectionSequence[],
   { members }: TestedCluster,

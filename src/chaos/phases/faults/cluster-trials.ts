@@ -1,4 +1,7 @@
-/** Plans the essential trials of a cluster under test: it loses its leader in three ways, and then all members. Pure. */
+/**
+ * Plans the essential trials of a cluster under test: the cluster loses its leader in three ways, and then all members.
+ * Pure.
+ */
 import { listed } from '../../../base/english.ts';
 import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { canHaveLeader, canLead, isRaft, isVolatile, type Participant } from '../../../supervisor/participant.ts';
@@ -18,7 +21,7 @@ export interface ClusterTrials {
 const powerFailureRepetitions = 8;
 const powerOffMs = 100;
 
-/** An isolation leaves connections in TCP's back-off, which the restart after it ends. */
+/** An isolation leaves connections in TCP's back-off, which the restart after the isolation ends. */
 const order: readonly string[] = [samples.kill, samples.pause, samples.isolate, samples.killAll];
 
 /**
@@ -41,7 +44,7 @@ export function clusterFaults(
   return [...faults.slice(1), { ...kill, restarts: [], staysDown: true }];
 }
 
-/** `faults` come from `clusterFaults`, and `exclusions` has the reason for each that must not be injected. */
+/** `faults` come from `clusterFaults`, and `exclusions` has the reason for each fault that must not be injected. */
 export function clusterTrials(
   scenario: Scenario,
   cluster: TestedCluster,
@@ -60,7 +63,7 @@ export function clusterTrials(
       some.map(({ words }) => `"${words}"`),
       'and',
     );
-  // An unavailable fault prevents a pass, unless the user has left it out.
+  // An unavailable fault prevents a pass, unless the user has left the fault out.
   const waived = faults.filter((fault) => reasonOf(fault) !== fault.whyUnavailable);
   const stops = allowed.filter(({ verb }) => verb === 'stop');
   const lacksCommit = isRaft(members) && members.some(({ declared }) => declared?.hasCommit === false);
@@ -85,8 +88,8 @@ export function clusterTrials(
 }
 
 /**
- * Returns the trial as several power failures in a row, if it is one of a real etcd under test. Such an etcd gets no
- * cuts at file calls, so each power failure takes something from its log only by chance.
+ * Returns the trial as several power failures in a row, if the trial is a power failure of a real etcd under test. Such
+ * an etcd gets no cuts at file calls, so each power failure takes something from its log only by chance.
  */
 export function withRepeatedPowerFailure(trial: Trial, clusters: readonly TestedCluster[], holdMs: number): Trial {
   const [fault] = faultsIn(trial);

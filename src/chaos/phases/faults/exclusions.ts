@@ -21,7 +21,10 @@ import { endangersData, type FaultChoice, leftOutByUser, termsOf } from './choic
 import { singleFault } from './move.ts';
 import { stepsOf } from './trial.ts';
 
-/** Resolves to the reason for each fault that is left out. `spared` are the groups that must not be killed, and `volatile` those that must not be restarted. */
+/**
+ * Resolves to the reason for each fault that is left out. `spared` are the groups that must not be killed, and
+ * `volatile` the groups that must not be restarted.
+ */
 export async function exclusionsOf(
   subject: Subject,
   selection: TrialSelection,

@@ -15,7 +15,7 @@ import { isPermanent, takesBackData, trialSentence } from './trial.ts';
 
 type Failed = Failure<Move>;
 
-/** The cause of these failures precedes their time span. Other failures are complete only at its end. */
+/** The cause of these failures precedes their time span. Other failures are complete only at the end of the span. */
 const outageCodes: readonly (CheckCode | null)[] = [
   'no-failover',
   'no-progress',
@@ -73,7 +73,7 @@ function twoLeadersHint({ symptom, ran }: Failed, { expect }: Scenario): string 
   return 'if your Raft allows two leaders in one term by design, as openraft does by default, turn this check off: expect: { oneLeader: false }';
 }
 
-/** Ordinary clients fail these two, and operators know it. */
+/** Operators know that ordinary clients fail after a restore, and after a rotation of certificates. */
 function disasterHint(trial: Trial): string | undefined {
   const verbs: readonly string[] = [samples.restore, samples.rotation];
   const verb = faultsIn(trial)
@@ -107,7 +107,7 @@ function persistenceHint(trial: Trial, failed: Failed): string | undefined {
   const remedy = `This may be the bug. If the members of ${cluster} keep nothing across restarts by design, set clusters.${cluster}.persistent to false in clusterctl.yaml`;
   if (forgetfulMembers.length > 0)
     return `${listed(forgetfulMembers, 'and')} came back from a restart with a lower term. ${remedy}`;
-  // Without terms, only the data shows that.
+  // Without terms, only the data shows that a member has forgotten its state.
   const isEmpty = symptom.stillHolds === undefined && symptom.witness?.some(({ answer }) => answer === noValue);
   return isEmpty && !isRaft(peersIn(topology, cluster)) ? `a key was empty after a restart. ${remedy}` : undefined;
 }
@@ -123,7 +123,7 @@ function followsRestart({ symptom: { code, when }, ran: { result, symptoms } }: 
   });
 }
 
-/** The search chooses its key by the ranges of earlier runs, and a process may open a wider one later. */
+/** The search chooses its key by the ranges of earlier runs, and a process may open a wider range later. */
 function scratchHint({ trial, ran }: Failed): string | undefined {
   const covered = ran.result.topology?.etcdUses?.flatMap(({ coveredKeys }) => coveredKeys) ?? [];
   const key = covered.find((one) =>
@@ -141,7 +141,7 @@ function silenceHint({ trial, symptom }: Failed): string | undefined {
   return 'the old connections stay silent, and only new ones work: give the client a timeout or a heartbeat that makes it reconnect';
 }
 
-/** A limit on `latency` withdraws the excuse for a slow dependency, which its user may not have intended. */
+/** A limit on `latency` withdraws the excuse for a slow dependency, which the user may not have intended. */
 function slownessHint({ trial, symptom }: Failed, { probes }: Scenario): string | undefined {
   const [fault, another] = faultsIn(trial);
   const probe = probes.find(({ name }) => name === symptom.subject);
@@ -151,7 +151,7 @@ function slownessHint({ trial, symptom }: Failed, { probes }: Scenario): string 
   return `latency requires good responses while ${aim.group} is slow. If a timely error is enough, add "${verb} ${aim.group}" to explore.except: cuts still test the timeout`;
 }
 
-/** A probe may depend on a process that its own process never calls, such as the only worker behind a queue. */
+/** A probe may depend on a process that the probe's own process never calls, such as the only worker behind a queue. */
 function needsHint({ trial, symptom, ran: { result } }: Failed, { probes }: Scenario): string | undefined {
   const { topology } = result;
   const probe = probes.find(({ name }) => name === symptom.subject);

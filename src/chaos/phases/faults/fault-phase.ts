@@ -45,7 +45,7 @@ interface FaultPhaseOptions {
   readonly scenario: Scenario;
   /** The processes that a probe sends its requests to. */
   readonly probed: readonly string[];
-  /** A probe belongs to no process, as one with `exec`, or there is no probe. */
+  /** A probe belongs to no process, as a probe with `exec`, or there is no probe. */
   readonly mayProbeAnything?: boolean;
   /** What etcd's members report, such as `3.6.5`. */
   readonly etcdVersion?: string;
@@ -57,7 +57,7 @@ interface FaultPhaseOptions {
   readonly exclusionsOf: ExclusionsOf;
 }
 
-/** So many combinations are drawn to find one that fits into the remaining time. */
+/** So many combinations are drawn to find a combination that fits into the remaining time. */
 const drawsMax = 20;
 
 export class FaultPhase implements BatchPhase<Move> {
@@ -95,7 +95,7 @@ export class FaultPhase implements BatchPhase<Move> {
     return (await this.#newTrials(topology)).map((proposal) => this.#withPriority(proposal));
   }
 
-  /** Beside an application, only the sequences precede the trials of its actions. */
+  /** Beside an application, only the sequences precede the trials of the application's actions. */
   #withPriority(proposal: Proposal<Move>): Proposal<Move> {
     const isEarly = comesEarly(proposal) && (this.#options.testsOnlyRaft || isPlainSequence(proposal.trial));
     return isEarly ? { ...proposal, priority: 'early' } : proposal;
@@ -150,7 +150,7 @@ export class FaultPhase implements BatchPhase<Move> {
       ...disasters,
       ...ofClusters,
       ...others.map((single, at) => {
-        // These stand for the cuts at file calls, so an earlier kill does not cover them.
+        // Repeated power failures stand for the cuts at file calls, so an earlier kill does not cover them.
         const place = singles.includes(single.trial) ? places[at] : 'first fault of its kind';
         return { ...single, rank: rankOf(place ?? 'fault off that path', round) };
       }),
@@ -182,7 +182,7 @@ export class FaultPhase implements BatchPhase<Move> {
     this.#leftOutOperations = [];
     const exclusions = await this.#options.exclusionsOf(choices);
     const trial = choices.flatMap((choice) => (exclusions.has(choice) ? [] : singleFault(choice, ms)));
-    // A pattern that leaves only one ordinary fault needs no second trial of it.
+    // A pattern that leaves only one ordinary fault needs no second trial of that fault.
     if (trial.length === 0 || (trial.length === 1 && this.#knownFaults.has(trialWords(trial)))) return [];
     const refused = [...exclusions].flatMap(([{ words }, reason]) =>
       reason === leftOutByUser ? [] : `${words} (${reason})`,
@@ -191,7 +191,10 @@ export class FaultPhase implements BatchPhase<Move> {
     return [{ trial, kind: 'sequence', rank: rankOf('routine operations'), shardKey: operationsPattern }];
   }
 
-  /** A later run may show a use that changes an essential trial. The earlier form then does not stand for it. */
+  /**
+   * A later run may show a use that changes an essential trial. The earlier form then does not stand for the changed
+   * trial.
+   */
   #takeEssential(trial: Trial, name: string, rank: number): readonly Proposal<Move>[] {
     const words = trialWords(trial);
     if (this.#essentialNames.has(words)) return [];
@@ -277,7 +280,10 @@ export class FaultPhase implements BatchPhase<Move> {
     return null;
   }
 
-  /** Returns an election sequence with other timing, unless those would get more than half of the improvised time. */
+  /**
+   * Returns an election sequence with other timing, unless such repetitions would get more than half of the improvised
+   * time.
+   */
   #repetition(entries: readonly FaultEntry[], leftMs: number): Proposal<Move> | null {
     const { random } = this.#options;
     const timeOf = (some: readonly FaultEntry[]) => expectedMs(some.flatMap(({ trial }) => trial));
@@ -330,7 +336,7 @@ export class FaultPhase implements BatchPhase<Move> {
     return sequence !== undefined && isVaried(sequence) ? [{ ...sequence, seed }] : null;
   }
 
-  /** An operation is tried alone first, because the earlier ones have passed. */
+  /** An operation is tried alone first, because the earlier operations have passed. */
   suspectsIn(ran: Ran, symptom: Symptom, batch: readonly FaultEntry[]): Suspects<Move> | null {
     const [entry] = batch;
     if (entry === undefined || !isOperations(entry.trial)) return null;
@@ -338,7 +344,9 @@ export class FaultPhase implements BatchPhase<Move> {
     return { trial: history.slice(-1), history };
   }
 
-  /** The trial of an earlier finding keeps its steps, because it is to show whether that scenario still fails. */
+  /**
+   * The trial of an earlier finding keeps its steps, because the trial is to show whether that scenario still fails.
+   */
   pastCrash(entry: FaultEntry): Trial {
     return placeOf(entry) === undefined ? entry.trial : withPlainKills(entry.trial);
   }
@@ -376,7 +384,7 @@ export class FaultPhase implements BatchPhase<Move> {
     // The further trials are judged by a weaker consistency.
     if (symptom?.stillHolds !== undefined) return null;
     if (outcome === 'failed') return `another trial of ${fault.choice.words} has failed`;
-    // A short fault may have ended before any traffic met it.
+    // A short fault may have ended before any traffic met the fault.
     return hasMissed && fault.ms === holdMs && isPlain(fault) ? detail : null;
   }
 

@@ -5,8 +5,8 @@ import { faultsIn, type Move, type SingleFault, type Trial } from './move.ts';
 import { unrolled } from './trial.ts';
 
 /**
- * Returns the faults of a trial that its run had injected at the violation, with one for each later target. The trial
- * must be the last that had begun by then. Returns all faults if the run shows none of them.
+ * Returns the faults of a trial that the run had injected at the violation, with a fault for each later target. The
+ * trial must be the last that had begun by then. Returns all faults if the run shows none of the faults.
  */
 export function injectedIn({
   ran,

@@ -9,9 +9,9 @@ export type Move = SingleFault | Storm | ElectionSequence;
 export interface SingleFault {
   readonly type: 'fault';
   readonly choice: FaultChoice;
-  /** How long the fault is held, or half of the time that it takes back. Other faults ignore this. */
+  /** How long the fault is held, or half of the time that the fault takes back. Other faults ignore this field. */
   readonly ms: number;
-  /** It comes while the fault before it lasts. Otherwise everything has recovered first. */
+  /** The fault comes while the previous fault lasts. Otherwise everything has recovered first. */
   readonly overlapsPrevious: boolean;
   /** The probes pause until this long after the fault. */
   readonly idleMs?: number;
@@ -19,9 +19,12 @@ export interface SingleFault {
   readonly times?: number;
   /** The actions that run as soon as the fault has taken effect. */
   readonly actions?: readonly string[];
-  /** The same fault on further targets, each after a recovery. Shrinking keeps them: which one matters is chance. */
+  /**
+   * The same fault on further targets, each after a recovery. Shrinking keeps the targets: which target matters is
+   * chance.
+   */
   readonly later?: readonly FaultChoice[];
-  /** What happens to etcd's data before the fault, and in the middle of it. */
+  /** What happens to etcd's data before the fault, and in the middle of the fault. */
   readonly before?: EtcdChange | undefined;
   readonly meanwhile?: EtcdChange;
   /** How long the application is watched once the members are back. */
@@ -30,7 +33,7 @@ export interface SingleFault {
   readonly failoverMaxMs?: number;
   /** Present if the fault is the kill of a leader whose replication was cut first. */
   readonly afterCut?: ReplicationCut | undefined;
-  /** It is an essential trial of this cluster under test. These share a stack. */
+  /** The fault is an essential trial of this cluster under test. Such trials share a stack. */
   readonly cluster?: string;
 }
 
@@ -51,27 +54,33 @@ export interface EtcdChange {
 /** Many faults on the members of one Raft. Such a move has a stack for itself. */
 interface RaftMove {
   readonly cluster: string;
-  /** Its name in the output: `storm kv`. */
+  /** The move's name in the output: `storm kv`. */
   readonly words: string;
   /** A clause for people. */
   readonly says: string;
-  /** Those of all faults that it may inject, for `only` and `except`. */
+  /** The terms of all faults that the move may inject, for `only` and `except`. */
   readonly terms: Terms;
   readonly restartsMembers: boolean;
-  /** Whether an application may show late harm after it. */
+  /** Whether an application may show late harm after the move. */
   readonly isCalled: boolean;
-  /** Its power failures have been replaced, because a member does not start after one. */
+  /** The move's power failures have been replaced, because a member does not start after a power failure. */
   readonly hasPlainKills?: true;
-  /** Absent unless each member's copy is read after it. */
+  /** Absent unless each member's copy is read after the move. */
   readonly ending?: Ending | undefined;
   /** Returns how long the cluster takes to replace its leader. Must not change once a storm has begun. */
   failoverMs(): number;
 }
 
-/** What a kill becomes: a stop if it would endanger data, a power failure where that is possible, and a cut if it is left out. */
+/**
+ * What a kill becomes: a stop if a kill would endanger data, a power failure where possible, and a cut if kills are
+ * left out.
+ */
 export type Crash = 'kill' | 'stop' | 'power' | 'cut';
 
-/** All members restart, unless `crash` is a cut. Then each of `members` is read, and before that elected if `elects`. */
+/**
+ * All members restart, unless `crash` is a cut. Then each of `members` is read, and is elected before the read if
+ * `elects`.
+ */
 export interface Ending {
   readonly crash: Crash;
   readonly members: readonly string[];
@@ -96,13 +105,16 @@ export interface ElectionSequence extends RaftMove {
   readonly type: 'sequence';
   readonly file: SequenceFile;
   readonly crash: Crash;
-  /** Whether the load can carry out its steps with `reads`. */
+  /** Whether the load can carry out the sequence's steps with `reads`. */
   readonly hasReads: boolean;
-  /** Present if its writes must be at least so many, so that they lead to a snapshot. */
+  /** Present if the sequence needs at least this many writes, so that the writes lead to a snapshot. */
   readonly writesMin?: number | undefined;
-  /** What its variations can use. Absent on a Raft that an application calls, which gets the steps of the file. */
+  /**
+   * What the sequence's variations can use. Absent on a Raft that an application calls, which gets the steps of the
+   * file.
+   */
   readonly leeway?: Leeway | undefined;
-  /** Present in a repetition. It chooses the timing and, with `leeway`, the variation. */
+  /** Present in a repetition. The seed chooses the timing and, with `leeway`, the variation. */
   readonly seed?: number;
 }
 

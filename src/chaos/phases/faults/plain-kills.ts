@@ -1,6 +1,6 @@
 /**
- * Lets sequences and storms go past a member that does not start after a power failure. Every one of them would end in
- * that crash, and so show no other bug. Pure.
+ * Lets sequences and storms go past a member that does not start after a power failure. Every sequence and storm would
+ * end in that crash, and so show no other bug. Pure.
  */
 import type { Proposal } from '../../search/phase.ts';
 import type { FaultEntry } from './batches.ts';
@@ -12,7 +12,10 @@ export function withPlainKills(trial: Trial): Trial {
   return trial.some(losesPower) ? trial.map(plainMove) : trial;
 }
 
-/** Returns the trial that replaces one that has ended in the crash. It waits for the trials that have not run yet. */
+/**
+ * Returns the trial that replaces a trial that has ended in the crash. The new trial waits for the trials that have not
+ * run yet.
+ */
 export function rerunOf(entry: FaultEntry): Proposal<Move> | null {
   const trial = withPlainKills(entry.trial);
   if (trial === entry.trial) return null;

@@ -52,7 +52,10 @@ export function replicationTrial(
   return ok(singleFault(choice, 0, { afterCut, failoverMaxMs: explore.holdMs ?? failoverMsOf(expect, name) }));
 }
 
-/** A leader that is cut off from most members does not count as `leader` any more, so the steps name it beforehand. */
+/**
+ * A leader that is cut off from most members does not count as `leader` any more, so the steps name the leader
+ * beforehand.
+ */
 function namedCut(count: number): ReplicationCut {
   const standbys = Array.from({ length: count }, (_, at) => `standby-${at + 1}`);
   return {

@@ -1,7 +1,7 @@
 /**
- * Decides which election sequences a search runs on a Raft, in which form, and why it leaves out the others. A sequence
- * runs if the cluster and the load meet the `needs` of its row in `sequence-table.ts`, and `only` and `except` allow
- * its faults. Every sequence also needs partitions and pauses, with which it steers the members. Pure.
+ * Decides which election sequences a search runs on a Raft, in which form, and why it leaves out the other sequences. A
+ * sequence runs if the cluster and the load meet the `needs` of its row in `sequence-table.ts`, and `only` and `except`
+ * allow its faults. Every sequence also needs partitions and pauses, with which it steers the members. Pure.
  *
  * Example: kv has three voters and a workload, but no `snapshotEvery`. The scenario has `except: [kill]`.
  *
@@ -53,7 +53,7 @@ export interface SteeredRaft {
 const steering = ['partition --isolate TARGET --mode hold', 'pause TARGET'];
 const killing = ['kill TARGET'];
 
-/** Returns the faults that `only` and `except` must allow for this sequence. Each may hit any member. */
+/** Returns the faults that `only` and `except` must allow for this sequence. Each fault may hit any member. */
 export function sequenceParts(file: SequenceFile, cluster: TestedCluster, topology: Topology): readonly FaultChoice[] {
   if (!allowsChanges(file, cluster)) return [];
   const faults = [
@@ -203,7 +203,7 @@ export async function planEnding(
   return endingOf(crash, raft);
 }
 
-/** Each member of etcd serves reads from its own copy, so none has to lead. */
+/** Each member of etcd serves reads from its own copy, so no member has to lead. */
 function endingOf(crash: Crash, { cluster: { members }, scenario }: SteeredRaft): Ending {
   const leaders = members.filter(canLead);
   const hasReads = whyNoReads(scenario.load, leaders) === null;

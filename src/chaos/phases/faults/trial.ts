@@ -73,7 +73,10 @@ export function unrolled(trial: Trial): Trial {
   );
 }
 
-/** A watch resumes at the revision after its last, so a compaction takes that away only after two writes. */
+/**
+ * A watch resumes at the revision after the last revision that it has seen, so a compaction takes the next revision
+ * away only after two writes.
+ */
 function changeSteps({ key, compacts }: EtcdChange): readonly WrittenStep[] {
   // A grant reaches the disk without a key.
   const writes = key === null ? ['lease grant 1'] : [`put ${shellWord(key)} 1`, `del ${shellWord(key)}`];
@@ -86,7 +89,9 @@ function recoveryOf({ ms, later }: SingleFault): WrittenStep {
   return isLong ? { ...recovered, within: formatMs(2 * ms + recoveredWithinMs) } : recovered;
 }
 
-/** The restart after a disk fault waits for a fault that comes meanwhile. A power failure makes it needless. */
+/**
+ * The restart after a disk fault waits for a fault that comes meanwhile. A power failure makes the restart needless.
+ */
 function reopenedAfter(trial: Trial, at: number): readonly string[] {
   if (hides(trial, at)) return [];
   const [outer, inner] = [
@@ -97,7 +102,7 @@ function reopenedAfter(trial: Trial, at: number): readonly string[] {
   return [...new Set([...((isPowerFailure ? undefined : outer?.reopens) ?? []), ...(inner?.reopens ?? [])])];
 }
 
-/** Returns how often its steps wait for a recovery. */
+/** Returns how often the trial's steps wait for a recovery. */
 export function recoveriesOf(trial: Trial): number {
   return trial.reduce((sum, _, at) => {
     const { times = 1, later = [] } = faultAt(trial, at) ?? {};
@@ -166,7 +171,7 @@ function faultAt(trial: Trial, at: number): SingleFault | undefined {
   return move?.type === 'fault' ? move : undefined;
 }
 
-/** Whether the next fault comes while this one lasts. */
+/** Whether the next fault comes while the fault with the index `at` lasts. */
 function hides(trial: Trial, at: number): boolean {
   return faultAt(trial, at)?.choice.timing === 'held' && faultAt(trial, at + 1)?.overlapsPrevious === true;
 }

@@ -15,7 +15,7 @@ import { sequenceVerbs } from './sequence-steps.ts';
 import { isOperations, trialSentence, trialWords, unrolled } from './trial.ts';
 import { isVaried } from './variations.ts';
 
-/** `learned` describes the application as it is known so far. */
+/** `learned` describes the application as known so far. */
 export function faultWording(scenario: Scenario, shard: Shard | undefined, learned: () => string): Wording<Move> {
   return {
     name: 'a single fault',

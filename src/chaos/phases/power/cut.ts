@@ -48,7 +48,7 @@ export function surveyScript(processes: readonly string[], actions: readonly str
   return { steps, settleMs: 0, listsFileCalls: true };
 }
 
-/** Its first period of work has a compaction, and its last an install. */
+/** The script's first period of work has a compaction, and its last period an install. */
 export function snapshotSurveyScript(process: string, peers: readonly string[]): Script {
   const restart = { fault: `kill ${shellWord(process)}`, for: downtime };
   const caughtUp = { wait: 'caught-up', within: '30s' };
@@ -56,7 +56,10 @@ export function snapshotSurveyScript(process: string, peers: readonly string[]):
   return { steps, settleMs: 0, listsFileCalls: true, demandsNoProgress: true };
 }
 
-/** After these steps, the member that is not among the `peers` needs a snapshot. Its cut ends a moment later. */
+/**
+ * After these steps, the member that is not among the `peers` needs a snapshot. The member's partition ends a moment
+ * later.
+ */
 function leftBehind(peers: readonly string[]): readonly WrittenStep[] {
   const links = peers.flatMap((from, at) => peers.slice(at + 1).map((to) => `${from}=${to}`));
   const fault = `partition --only ${shellWord(links.join())} --mode reset`;
@@ -68,7 +71,7 @@ function leftBehind(peers: readonly string[]): readonly WrittenStep[] {
   ];
 }
 
-/** Each cut ends with one wait for a state. A cut with `after` has another before it. */
+/** Each cut ends with one wait for a state. A cut with `after` has another wait before the cut. */
 export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scenario): Script {
   const runs = actions.map(({ name }) => ({ action: name }));
   // At the end of a run, a workload waits for the recovery itself, and then watches the store.
@@ -107,7 +110,7 @@ function isInFirstStart({ aim }: Cut): boolean {
   return aim?.during === 'start';
 }
 
-/** Returns its faults in the words of `clusterctl fault`. */
+/** Returns the cut's faults in the words of `clusterctl fault`. */
 export function commandsOf(cut: Cut): readonly string[] {
   if (cut.aim !== null) return [...restartOf(cut), killWords(cut)];
   return [`stop ${shellWord(cut.process)}`, ...(cut.loss === 'none' ? [] : [killWords(cut)])];

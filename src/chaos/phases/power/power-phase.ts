@@ -23,7 +23,7 @@ const essentials: Readonly<Partial<Record<Loss, string>>> = {
   'keep-first': 'a torn write',
 };
 
-/** What a run of `snapshotSurveyScript` has shown. `disk` is absent if it has not come to its end. */
+/** What a run of `snapshotSurveyScript` has shown. `disk` is absent if the run has not come to its end. */
 export interface SnapshotSurvey {
   readonly process: string;
   readonly peers: readonly string[];
@@ -98,8 +98,9 @@ export class PowerPhase implements BatchPhase<Cut> {
   }
 
   /**
-   * Trials share a stack once some have passed, and only under a workload: its history shows a loss of any of them. A
-   * trial that can end as a note must not hide the failure of another, and a second stop or recovery makes other calls.
+   * Trials share a stack once some have passed, and only under a workload: the workload's history shows a loss in any
+   * of the trials. A trial that can end as a note must not hide the failure of another trial, and a second stop or
+   * recovery makes other calls.
    */
   batchOf({ entries, offered }: Queue<Cut>, leftMs: number): readonly Entry<Cut>[] {
     const canShare = ({ trial, isRetried }: Entry<Cut>) =>
@@ -145,7 +146,7 @@ export class PowerPhase implements BatchPhase<Cut> {
     const keyOf = ({ process, aim }: Cut) => JSON.stringify([process, aim?.during, aim?.call, aim?.file]);
     const isCovered = ({ loss }: Cut) => loss === failed.loss || (failed.loss !== 'strict' && loss !== 'none');
     const isAlike = (cut: Cut) => keyOf(cut) === keyOf(failed) && isCovered(cut);
-    // A new file with a torn header can break a recovery in another way than an empty one.
+    // A new file with a torn header can break a recovery in another way than an empty file.
     const tearsNewFile = ({ aim, after, loss }: Cut) =>
       (aim?.during === 'recovery' || after === 'kill') && loss === 'keep-later' && failed.loss !== loss;
     return trial.some((cut) => isAlike(cut) && !tearsNewFile(cut)) ? `${killWords(failed)} has failed` : null;

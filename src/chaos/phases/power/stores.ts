@@ -64,7 +64,7 @@ export function snapshotStoreOf(
   };
 }
 
-/** These do not prevent a pass: a mapping that is never synced makes its own trial inconclusive. */
+/** These gaps do not prevent a pass: a mapping that is never synced makes its own trial inconclusive. */
 export function untestedGaps(disks: readonly DiskResult[]): readonly string[] {
   return [...groupBy(disks, ({ process }) => process)].flatMap(([process, runs]) => {
     const files = [...new Set(runs.flatMap(({ untested }) => untested))];

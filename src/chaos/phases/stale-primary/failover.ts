@@ -21,7 +21,7 @@ export interface Failover {
   readonly calls: readonly CallFacts[];
 }
 
-/** The first execution may only find its connection reset, and the next one opens a new connection. */
+/** The first execution may only find its connection reset, and the next execution opens a new connection. */
 const executionsInWindow = 3;
 
 /**

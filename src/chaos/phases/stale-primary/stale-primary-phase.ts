@@ -20,7 +20,10 @@ export class StalePrimaryPhase implements BatchPhase<Failover> {
   readonly termsOf = termsOf;
   readonly wording: Wording<Failover>;
   readonly shrinking: Shrinking<Failover> = {
-    /** All equally severe failures at one server have one cause. A crash that other faults cause too belongs to their finding. */
+    /**
+     * All equally severe failures at one server have one cause. A crash that other faults cause too belongs to the
+     * finding of those faults.
+     */
     causesOf: ({ key, severity }, [failover]) =>
       failover === undefined ? [key] : [`${failover.server} ${severity}`, key],
   };

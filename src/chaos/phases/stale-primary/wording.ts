@@ -59,7 +59,9 @@ function firstErrorOf({ ran }: Failure<Failover>, { server }: Failover): readonl
   return calls.flatMap(({ readOnly }) => readOnly?.error ?? []).slice(0, 1);
 }
 
-/** Returns how long the failed probe or action may take to work again. After a crash, that is the shortest limit. */
+/**
+ * Returns how long the failed probe or action may take to work again. After a crash, that time is the shortest limit.
+ */
 function limitMsOf({ symptom }: Failure<Failover>, { probes, actions }: Scenario): number {
   const limits = [
     ...probes.flatMap((probe) =>
