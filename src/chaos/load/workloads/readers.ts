@@ -1,6 +1,7 @@
 /**
- * Keeps client programs running for the reads of a sequence. A step with `reads` goes on after 100 ms, and a program may
- * need a second to start, so the read of a new client would come after the state that the sequence has built for it.
+ * Keeps client programs running for the reads of a sequence. A step with `reads` goes on after 100 ms, and a program
+ * may need a second to start, so the read of a new client would come after the state that the sequence has built for
+ * the read.
  */
 import { once } from 'node:events';
 import type { Client } from './client.ts';
@@ -13,8 +14,8 @@ export class Readers {
   #startMs = 0;
 
   /**
-   * Starts the program with a read of `key`, and calls `onStarted` when that has ended. Then offers the client to `lend`,
-   * and resolves when `signal` aborts. The caller closes the client.
+   * Starts the program with a read of `key`, and calls `onStarted` when the read has ended. Then offers the client to
+   * `lend`, and resolves when `signal` aborts. The caller closes the client.
    */
   async keep(client: Client, key: string, signal: AbortSignal, onStarted: () => void): Promise<void> {
     const { call, return: returnMs } = await client.ask({ type: 'read', key }, 'steps');
@@ -27,7 +28,7 @@ export class Readers {
     this.#idle.delete(client);
   }
 
-  /** Returns null if no client at this node is idle. `signal` must be the one that `keep` has got. */
+  /** Returns null if no client at this node is idle. `signal` must be the signal that `keep` has got. */
   lend<T>(node: string, signal: AbortSignal, use: (client: Client) => Promise<T>): Promise<T> | null {
     const client = this.#idleAt(node);
     if (client === undefined) return null;

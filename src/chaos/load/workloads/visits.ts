@@ -1,4 +1,6 @@
-/** Sends requests to a chosen node through new clients, because the planned ones may be stuck at an absent leader. */
+/**
+ * Sends requests to a chosen node through new clients, because the planned clients may be stuck at an absent leader.
+ */
 import { deferred } from '../../../base/deferred.ts';
 import { pause } from '../../../base/pause.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
@@ -19,7 +21,7 @@ import type { Traffic } from './traffic/traffic.ts';
 const retryMs = 100;
 /** A new leader may serve stale reads only until it has committed its first entry, which takes a few milliseconds. */
 const electionReadMs = 5;
-/** A sequence stretches that time, and is without a leader for long. Its faults need the CPU. */
+/** A sequence stretches the time until that commit, and has no leader for long. The sequence's faults need the CPU. */
 const sequenceReadMs = 40;
 const burstClientsMax = 128;
 
@@ -76,7 +78,10 @@ export class Visits {
     });
   }
 
-  /** Resolves when client programs are running at every node. They serve the reads of `askMany` until `signal` aborts. */
+  /**
+   * Resolves when client programs are running at every node. The programs serve the reads of `askMany` until `signal`
+   * aborts.
+   */
   async prepareReads(key: string, signal: AbortSignal): Promise<void> {
     if (this.#context.plan.client.type === 'http') return;
     const stopped = AbortSignal.any([signal, this.#stopped]);

@@ -1,6 +1,6 @@
 /**
- * Runs a workload: the first pass, the clients during the steps, the recovery, and the final reads. It needs no thread:
- * a delay in this one only makes an operation look longer, which cannot fail a correct store.
+ * Runs a workload: the first pass, the clients during the steps, the recovery, and the final reads. The workload needs
+ * no thread of its own: a delay in this thread only makes an operation look longer, which cannot fail a correct store.
  */
 
 import { pause } from '../../../base/pause.ts';
@@ -75,7 +75,7 @@ export class WorkloadRun {
   readonly #finalLanes: Lanes;
   readonly #steps = new Pause();
   readonly #life = new Pause();
-  /** The pause between turns. It ends early when the faults change. */
+  /** The pause between turns. The pause ends early when the faults change. */
   #rest = new Pause();
   #loops: Promise<PromiseSettledResult<void>[]> = Promise.resolve([]);
   readonly #visits: Visits;
@@ -118,8 +118,8 @@ export class WorkloadRun {
   }
 
   /**
-   * Resolves when the store has data, and the clients are at work, to warnings about how its responses are read. Rejects
-   * with what the first pass has found.
+   * Resolves when the store has data, and the clients are at work, to warnings about how the store's responses are
+   * read. Rejects with what the first pass has found.
    */
   async start(): Promise<readonly Qualifier[]> {
     const { isAmbiguous, warnings } = await new FirstPass(
@@ -150,7 +150,10 @@ export class WorkloadRun {
     }
   }
 
-  /** Waits once until the store has something to lose. The sequence counts as a fault that overlaps each of its own. */
+  /**
+   * Waits once until the store has something to lose. The sequence counts as a fault that overlaps each of its own
+   * faults.
+   */
   async aroundSequence<T>(execute: () => Promise<T>): Promise<T> {
     await this.aroundInjection(async () => this.faultInjected(sequenceFault, sequenceFault));
     this.#isInSequence = true;
@@ -160,7 +163,10 @@ export class WorkloadRun {
     });
   }
 
-  /** Resolves to the key of an acknowledged write at this node, or to the error. Null if it cannot write there. */
+  /**
+   * Resolves to the key of an acknowledged write at this node, or to the error. Null if the workload cannot write
+   * there.
+   */
   writeAt(node: string): Promise<Result<string, string>> | null {
     return this.#visits.write(node);
   }
@@ -172,7 +178,7 @@ export class WorkloadRun {
     return this.#visits.askMany(node, count, options, () => this.#padding.mark(next(), options));
   }
 
-  /** Reads each of these keys once. Null if the workload cannot read at this node. */
+  /** Reads each of the keys that `which` selects once. Null if the workload cannot read at this node. */
   sendReads(node: string, which: ReadKeys, signal: AbortSignal): Promise<Written> | null {
     const keys = which === 'last' ? [this.#writtenKey] : [...this.#ledger.usedKeys];
     const next = () => ({ type: 'read', key: keys.pop() ?? firstKey }) as const;
@@ -194,7 +200,7 @@ export class WorkloadRun {
     this.#exposure.restUntil(signal);
   }
 
-  /** Reads the key at this node until it responds. Resolves after the first attempt. */
+  /** Reads the key at this node until the node responds. Resolves after the first attempt. */
   readAt(node: string, key: string): Promise<void> {
     return this.#visits.read(node, key);
   }
@@ -217,7 +223,10 @@ export class WorkloadRun {
     this.#wake();
   }
 
-  /** Ends a fault that keeps these nodes down for good. Their clients fail each further request, and need not recover. */
+  /**
+   * Ends a fault that keeps these nodes down for good. The nodes' clients fail each further request, and need not
+   * recover.
+   */
   retire(id: string, nodes: readonly string[]): void {
     for (const client of this.#clients.keys()) client.isRetired ||= nodes.includes(client.node.name);
     this.faultHealed(id);
@@ -261,7 +270,7 @@ export class WorkloadRun {
       : regression;
   }
 
-  /** Returns how the response to one of these operations was read, if it may have been a rejection. */
+  /** Returns how the response to one of these operations was read, if the response may have been a rejection. */
   adviceOn(witness: readonly Pick<WitnessEntry, 'callMs'>[]): string | null {
     const [unusual] = witness.flatMap(({ callMs }) => this.#context.forms.unusualAt(callMs) ?? []);
     return unusual === undefined ? null : unusualAdvice(unusual);
@@ -271,7 +280,7 @@ export class WorkloadRun {
     return [...this.#exposure.coverage(), ...(this.#traffic.requirements ?? [])];
   }
 
-  /** Counts the nodes on which each operation has succeeded again. Call it after `finish`. */
+  /** Counts the nodes on which each operation has succeeded again. Call this method after `finish`. */
   recoveryCoverage(): Coverage {
     const after = {
       phase: 'after',
@@ -291,7 +300,7 @@ export class WorkloadRun {
     ];
   }
 
-  /** The nodes that have served no operation in the end. They may be followers, or misconfigured. */
+  /** The nodes that have served no operation in the end. Such nodes may be followers, or misconfigured. */
   get idleNodes(): readonly string[] {
     const serving = this.#plan.operations.flatMap((type) => this.#survey.clientsWith(type));
     return this.#finalReaders
