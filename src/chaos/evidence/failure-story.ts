@@ -58,7 +58,8 @@ export function failureStory(result: ScenarioResult, check?: string): FailureSto
   if (cause === undefined) return null;
 
   const when = cause.when ?? spanOf(cause.witness);
-  // After a crash, the operations of another check show the damage. A search gives those a finding of their own.
+  // After a crash, the operations of another check show the damage. A search gives those operations a finding of their
+  // own.
   const witness =
     (check === undefined || cause.kind !== 'process' ? [cause, ...failed] : []).find((one) => one.witness.length > 0)
       ?.witness ?? [];
@@ -93,7 +94,7 @@ export function storyLines({ operations, observed, others }: FailureStory, resul
   return [...(race === undefined ? [] : drawingLines(race)), ...operations, ...observed, ...others];
 }
 
-/** Returns the log tails that may explain the outcome. Reports have all of them. */
+/** Returns the log tails that may explain the outcome. Reports have the tails of all logs. */
 export function tellingOutput(result: ScenarioResult): readonly ProcessOutput[] {
   const { output = [], checks } = result;
   const [cause] = causesOf(result);
@@ -125,9 +126,9 @@ function operationLines(witness: readonly WitnessEntry[], result: ScenarioResult
 }
 
 /**
- * Returns the changes of leader, and the other events of the members that served the operations, the most telling first.
- * The member of the last operation has given the wrong response, so its latest event of each type leads. Other events
- * follow in their order, because a sequence does its harm before the elections with which it ends.
+ * Returns the changes of leader, and the other events of the members that served the operations, the most telling
+ * first. The member of the last operation has given the wrong response, so its latest event of each type leads. Other
+ * events follow in their order, because a sequence does its harm before its final elections.
  */
 function eventsBetween(ordered: readonly WitnessEntry[], all: readonly MemberEvent[]): readonly MemberEvent[] {
   const { fromMs = 0, toMs = 0 } = spanOf(ordered) ?? {};
@@ -151,7 +152,7 @@ function eventClause({ type, term = null }: MemberEvent): string {
   return type === 'restart' ? 'restarted' : 'installed a snapshot';
 }
 
-/** The steps of a sequence have also seen the votes, so their account is preferred. */
+/** The steps of a sequence have also seen the votes, so the steps' account is preferred. */
 function memberLines({ steps, memberEvents = [] }: ScenarioResult, when: Span | undefined): readonly string[] {
   const before = memberEvents.filter(({ atMs }) => atMs <= (when?.toMs ?? Number.POSITIVE_INFINITY));
   // Every cluster gets a first leader.
@@ -192,7 +193,7 @@ function lastClauses(clauses: readonly string[]): string {
   return [...(clauses.length > clausesMax ? ['…'] : []), ...clauses.slice(-clausesMax)].join(', ');
 }
 
-/** A disk reports only its last cut, which explains nothing if it came after the failure. */
+/** A disk reports only its last cut, which explains nothing if the cut came after the failure. */
 function diskLines({ disks = [], faults = [] }: ScenarioResult, when: Span | undefined): readonly string[] {
   const later = faults.filter(({ type, fromMs }) => type === 'kill' && when !== undefined && fromMs > when.toMs);
   return tellingCutLines(
@@ -204,7 +205,7 @@ function otherLine({ name, detail }: Cause): string {
   return abridged(`also failed: ${name}: ${detail}`.replace(/\s+/g, ' '), otherLengthMax);
 }
 
-/** Returns at most `count` lines, of which the last counts those that are left out. */
+/** Returns at most `count` lines, of which the last counts the lines that are left out. */
 function firstLines(lines: readonly string[], count: number): readonly string[] {
   if (lines.length <= count) return lines;
   return [...lines.slice(0, count - 1), `… and ${counted(lines.length - count + 1, 'more line')} in the evidence`];
