@@ -34,7 +34,7 @@ import { removeScenario, writeFinding } from './search/write.ts';
 import { testsOnlyRaft } from './tested-clusters.ts';
 import { groupsOf } from './topology.ts';
 
-/** Among equals, the first has the first job. */
+/** Among equals, the first phase has the first job. */
 const kinds: readonly PhaseKind[] = [raceKind, callKind, powerKind, stalePrimaryKind, faultKind];
 
 /** The error has the problems in the key `explore`, which only a first run reveals. */

@@ -1,4 +1,4 @@
-/** Which clusters of a run are themselves under test, and what may be demanded of them. Pure. */
+/** Which clusters of a run are themselves under test, and what may be demanded of these clusters. Pure. */
 import { err, ok, type Result } from '../base/result.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
 import {
@@ -17,18 +17,18 @@ import { peersIn, type Topology } from './topology.ts';
 export interface TestedCluster {
   readonly name: string;
   readonly members: readonly Participant[];
-  /** Whether an application calls it. */
+  /** Whether an application calls the cluster. */
   readonly isCalled: boolean;
-  /** Whether faults reach the links between its members. */
+  /** Whether faults reach the links between the cluster's members. */
   readonly hasPeerLinks: boolean;
-  /** Whether several of its members have a UDP socket. */
+  /** Whether several of the cluster's members have a UDP socket. */
   readonly usesUdp: boolean;
 }
 
 /** Leaves time for several elections with a timeout of a few seconds. */
 const failoverDefaultMs = 30_000;
 
-/** Returns the declared clusters, and etcd if no application calls it. */
+/** Returns the declared clusters, and etcd if no application calls etcd. */
 export function testedClusters(topology: Topology): readonly TestedCluster[] {
   const { participants, calls, tasks } = topology;
   return clusterNames(participants).flatMap((name) => {
@@ -37,7 +37,7 @@ export function testedClusters(topology: Topology): readonly TestedCluster[] {
     const callers = calls.flatMap(({ caller, server }) => (isMember(server) && caller !== server ? caller : []));
     const isCalled = callers.some((caller) => !isMember(caller) && !tasks.includes(caller));
     if (name === etcdCluster && (isCalled || groupUses(topology).some(({ group }) => group !== name))) return [];
-    // Bundled members apply link rules themselves, and generated ones have the fabric.
+    // Bundled members apply link rules themselves, and generated members have the fabric.
     const hasPeerLinks = callers.some(isMember) || members.every(({ etcd }) => etcd?.isBundled || etcd?.isGenerated);
     const usesUdp = (topology.udpUsers ?? []).filter(isMember).length > 1;
     return { name, members, isCalled, hasPeerLinks, usesUdp };
@@ -86,7 +86,7 @@ export function failoverMsOf({ failoverMs, leaderless }: Expectations, name: str
   return failoverMs ?? leaderless.find(({ cluster }) => (cluster ?? name) === name)?.limitMs ?? failoverDefaultMs;
 }
 
-/** Whether the terms of its leaders are only inferred, which can steer a sequence but proves nothing. */
+/** Whether the terms of the cluster's leaders are only inferred, which can steer a sequence but proves nothing. */
 export function infersTerms(members: readonly Participant[]): boolean {
   return members.some(({ declared }) => declared?.infersTerms);
 }
@@ -109,7 +109,7 @@ export function raftLimitMs(expect: Expectations, topology: Topology): number | 
   return rafts.length === 0 ? undefined : Math.max(...rafts.map(({ name }) => failoverMsOf(expect, name)));
 }
 
-/** Whether a search is about a Raft, and no application calls any of its clusters. */
+/** Whether a search is about a Raft, and no application calls any of the search's clusters. */
 export function testsOnlyRaft({ actions }: Pick<Scenario, 'actions'>, topology: Topology): boolean {
   const clusters = testedClusters(topology);
   const hasApplication = actions.length > 0 || clusters.some(({ isCalled }) => isCalled);

@@ -9,9 +9,9 @@ export interface Topology {
   readonly tasks: readonly string[];
   /** Every call that has passed the relay since the start. Only a scenario without faults has `hasWritten`. */
   readonly calls: readonly CallFacts[];
-  /** Only a scenario with `awaitEtcd` has them. */
+  /** Only a scenario with `awaitEtcd` has this field. */
   readonly etcdUses?: readonly EtcdUse[];
-  /** The members of declared clusters that have a UDP socket. Only a scenario without faults has them. */
+  /** The members of declared clusters that have a UDP socket. Only a scenario without faults has this field. */
   readonly udpUsers?: readonly string[];
 }
 
@@ -46,7 +46,7 @@ export interface ContainerData {
   readonly process: string;
   readonly type: 'container' | 'volume' | 'folder';
   readonly name: string;
-  /** Present if a second run would be refused while this one has the volume or folder. */
+  /** Present if a second run would be refused while this run has the volume or folder. */
   readonly isExclusive?: true;
 }
 
@@ -58,7 +58,7 @@ export function groupsOf(participants: readonly Participant[]): readonly string[
   return [...new Set(participants.map(groupOf))];
 }
 
-/** Returns the other participants that this one has called. */
+/** Returns the other participants that `caller` has called. */
 export function calledBy({ participants, calls }: Topology, caller: string): readonly Participant[] {
   const servers = new Set(calls.flatMap((call) => (call.caller === caller ? call.server : [])));
   return participants.filter(({ name }) => name !== caller && servers.has(name));
