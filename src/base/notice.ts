@@ -1,4 +1,7 @@
-/** What a program tells its user. A qualifier keeps its level until it is shown, because some callers treat it differently. */
+/**
+ * What a program tells its user. A qualifier keeps its level until it is shown, because some callers treat qualifiers
+ * differently.
+ */
 
 import { atPlace, type Qualifier } from './qualifier.ts';
 
