@@ -20,7 +20,7 @@ _TIMES = {"within", "readyWithin", "writeGap", "timeout"}
 
 @dataclass(frozen=True)
 class Member:
-    """One etcd of the cluster. `endpoint` is its URL for clients."""
+    """One etcd of the cluster. `endpoint` is the member's URL for clients."""
 
     name: str
     endpoint: str
@@ -59,7 +59,7 @@ class Fault:
 
 
 class Cluster:
-    """A new cluster, by default of three members. It ends with `close()`, its `with` block, or this process.
+    """A new cluster, by default of three members. The cluster ends with `close()`, its `with` block, or this process.
 
     A time is a number of seconds, a timedelta, or a string such as "500ms". Whatever fails raises ClusterError.
     With `fail_on_warnings`, so does the next `reset()` or `close()` after a warning.
@@ -107,7 +107,7 @@ class Cluster:
 
     @contextmanager
     def during(self, words: str) -> Iterator[Fault]:
-        """Keeps a fault for a `with` block. Raises if it had no effect, because the block has proved nothing then."""
+        """Keeps a fault for a `with` block. Raises if the fault had no effect: the block then proves nothing."""
         fault = self.fault(words)
         try:
             yield fault
@@ -126,7 +126,7 @@ class Cluster:
         return _leader(self.call("leader", within=within))
 
     def new_leader(self, *, within: float | str | timedelta | None = None) -> Leader:
-        """Waits for a leader that was elected after the last fault or, without one, after the first leader."""
+        """Waits for a leader that was elected after the last fault or, without a fault, after the first leader."""
         return _leader(self.call("new-leader", within=within))
 
     def caught_up(self, *, within: float | str | timedelta | None = None) -> None:
@@ -165,7 +165,7 @@ class Cluster:
         return reply["result"]
 
     def close(self) -> None:
-        """Returns when nothing of the cluster is left. It may be called again."""
+        """Returns when nothing of the cluster is left. The method may be called again."""
         reply = self._session.close()
         if reply is None:
             return
@@ -184,12 +184,12 @@ class Cluster:
                 raise
 
 
-# Each gets the line of every warning and hint that is printed. The plugin for pytest adds itself.
+# Each listener gets the line of every warning and hint that is printed. The plugin for pytest adds itself.
 qualifier_listeners: list[Callable[[str], None]] = []
 
 
 def _print_qualifiers(reply: Any) -> None:
-    """Prints what the field `warnings` lacks. As Python warnings, these would fail suites that run with -W error."""
+    """Prints the qualifiers that `warnings` lacks. As Python warnings, they would fail suites run with -W error."""
     for item in reply.get("qualifiers", []):
         text = f"{item['place']}: {item['text']}" if item["place"] else item["text"]
         if text not in reply["warnings"]:

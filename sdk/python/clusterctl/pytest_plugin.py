@@ -20,7 +20,8 @@ _own_clusters: WeakKeyDictionary[pytest.Item, Cluster] = WeakKeyDictionary()
 def etcd_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """An etcd cluster for this test alone.
 
-    The closest `@pytest.mark.etcd_cluster(members=5)` gives it options. A dict as indirect parameter overrides them.
+    The closest `@pytest.mark.etcd_cluster(members=5)` gives the cluster options. A dict as indirect parameter
+    overrides those options.
     """
     marker = request.node.get_closest_marker("etcd_cluster") or pytest.mark.etcd_cluster.mark
     parameter = getattr(request, "param", {})
@@ -62,7 +63,7 @@ def pytest_configure(config: pytest.Config) -> None:
 class _QualifierSummary:
     """Repeats the warnings and hints of the tests at the end, because pytest hides the output of a test that passes.
 
-    The lines travel on the report of a teardown, also under pytest-xdist. Captured output would lack those that
+    The lines travel on the report of a teardown, also under pytest-xdist. Captured output would lack the lines that
     `capsys` or a subtest has taken.
     """
 
@@ -98,7 +99,7 @@ class _QualifierSummary:
 # The newer `wrapper=True` would break every test run in an environment with an older pytest.
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
-    """Adds the summary of each cluster among a test's fixtures to the report of its failure."""
+    """Adds the summary of each cluster among a test's fixtures to the report of the test's failure."""
     report = (yield).get_result()
     if not report.failed or report.when == "teardown":
         return

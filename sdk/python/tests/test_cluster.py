@@ -1,4 +1,4 @@
-"""Tests the installed wheel. test/long/without-node.deep.test.ts builds it, and runs these."""
+"""Tests the installed wheel. test/long/without-node.deep.test.ts builds the wheel, and runs these tests."""
 
 import json
 import signal
