@@ -1,12 +1,13 @@
 /**
  * The bugs of the recall benchmark. The list is fixed, so that a search cannot improve its score by losing a bug.
  *
- * It has every mutant of `test/simulator/mutants/raft.txt` that met both conditions when the list was made:
- * 1. `killed.tsv` named a safety check for it: election safety, leader completeness, log matching, state machine safety, one vote a
- *    term, terms, log, state, proposals, read index, linearizable reads, or one that begins with "durable". A crash counts if the
- *    mutant edits `raft/` or `consensus/`.
- * 2. It can do harm without a change of membership. That rules out alone-elsewhere, campaigns-while-installing,
- *    campaigns-with-pending-change, learner-campaigns, learner-counts, new-member-counts-match and snapshot-keeps-members.
+ * The list has every mutant of `test/simulator/mutants/raft.txt` that met both conditions when the list was made:
+ * 1. `killed.tsv` named a safety check for the mutant: election safety, leader completeness, log matching, state
+ *    machine safety, one vote a term, terms, log, state, proposals, read index, linearizable reads, or one that begins
+ *    with "durable". A crash counts if the mutant edits `raft/` or `consensus/`.
+ * 2. The mutant can do harm without a change of membership. This condition rules out alone-elsewhere,
+ *    campaigns-while-installing, campaigns-with-pending-change, learner-campaigns, learner-counts,
+ *    new-member-counts-match and snapshot-keeps-members.
  */
 
 export interface RecallBug {
