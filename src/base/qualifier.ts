@@ -329,7 +329,7 @@ const table = {
     meaning:
       'a probe, `leaderless` or `writeGap` has kept its limit only because a fault ended, although a quorum or a standby was left',
     remedy:
-      'for a probe, add `{ wait: recovered }` before the heal; otherwise let the fault last longer than the limit',
+      'for a probe, add `{ wait: recovered }` before the heal, or set `needsMajority` if a standby cannot serve alone; otherwise let the fault last longer than the limit',
   },
   'no-successor': {
     level: 'warning',

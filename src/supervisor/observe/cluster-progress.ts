@@ -11,6 +11,7 @@ import { omittedAmong, type Participant } from '../participant.ts';
 import { removedBy } from './absence.ts';
 import { inTerm, rivalsText } from './event-text.ts';
 import { LeaderBaselines } from './leader-baselines.ts';
+import { isCut } from './links.ts';
 import {
   type ClusterFacts,
   type FaultFacts,
@@ -35,12 +36,12 @@ const leaderSettlesMs = 3_000;
  * Returns a function that says why the clusters have not reached the milestone, or null once the clusters have. Use
  * each function for one wait: `caught-up` means what was committed when the function first saw a leader, because under
  * load there is always more. That leader's index must have been requested at `beganMs` or later, in the Unix time of
- * the observations. Only the members for which `mustCatchUp` is true have to reach that index.
+ * the observations. Only the members for which `mustCatchUp` is true have to follow the leader to that index.
  */
 export function milestoneCheck(
   milestone: ClusterMilestone,
   beganMs = 0,
-  mustCatchUp: (name: string) => boolean = () => true,
+  mustCatchUp: (name: string, now: Observation) => boolean = () => true,
 ): (now: Observation) => string | null {
   let committed: Map<string, number> | null = null;
   const steady = new Map<string, { readonly position: string; readonly sinceMs: number }>();
@@ -69,7 +70,7 @@ export function milestoneCheck(
       const index = settledIndex(members, now) ?? Number.POSITIVE_INFINITY;
       for (const { name } of members) committed.set(name, Math.min(index, committed.get(name) ?? 0));
     }
-    return behindProblem(now, new Map([...committed].filter(([name]) => mustCatchUp(name))));
+    return behindProblem(now, new Map([...committed].filter(([name]) => mustCatchUp(name, now))));
   };
 }
 
@@ -187,6 +188,13 @@ export function followedLeaders(
   return leaders.map(({ name, member }) => ({ name, term: member.term }));
 }
 
+/** Whether no fault cuts the member off from the leader of its cluster, in either direction. */
+export function reachesLeader(name: string, now: Observation): boolean {
+  const members = clustersOf(now.processes).find((cluster) => cluster.some((member) => member.name === name)) ?? [];
+  const leader = followedLeaderOf(members, now)?.name;
+  return leader === undefined || !(isCut(now.faults, name, leader) || isCut(now.faults, leader, name));
+}
+
 /** Whether the event tells that a cluster is being restored from a snapshot. */
 export function isRestore(event: RunEvent): boolean {
   return event.type === 'fault-injected' && event.fault.type === 'restore';
@@ -203,13 +211,15 @@ export function committedIndexes({ processes }: Observation): ReadonlyMap<string
 }
 
 /**
- * Returns which running member has not applied everything up to its index in `committed`, or null if none is behind. In a declared cluster,
- * each running member must have a role, only one may claim to lead, and with the setting `commit` each must have committed that index.
+ * Returns which running member has not applied everything up to its index in `committed`, or null if none is behind. Members
+ * without an index there do not count. In a declared cluster, each running member must have a role, only one may claim to lead, and with the setting `commit` each must have committed that index.
  */
 export function behindProblem(now: Observation, committed: ReadonlyMap<string, number>): string | null {
   const removed = removedBy(now.faults);
   for (const members of clustersOf(now.processes)) {
-    const running = members.filter((one) => isAlive(one) && (isEtcd(one) || !removed.includes(one.name)));
+    const running = members.filter(
+      (one) => committed.has(one.name) && isAlive(one) && (isEtcd(one) || !removed.includes(one.name)),
+    );
     for (const one of running.filter(isEtcd)) {
       const [applied, index] = [one.member.appliedIndex ?? 0, committed.get(one.name) ?? 0];
       if (applied < index) return `${one.name} has applied ${applied} of ${index} entries`;

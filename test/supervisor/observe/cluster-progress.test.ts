@@ -5,6 +5,7 @@ import {
   leaderProblem,
   milestoneCheck,
   newLeaderProblem,
+  reachesLeader,
 } from '../../../src/supervisor/observe/cluster-progress.ts';
 import { LeaderBaselines } from '../../../src/supervisor/observe/leader-baselines.ts';
 import type { MemberFacts, Observation, ProcessFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
@@ -244,4 +245,22 @@ it.each([
     expect.stringContaining('has applied 2'),
     problem,
   ]);
+});
+
+it('a member that a fault cuts off from the leader need not catch up, if the wait asks for `reachesLeader`', () => {
+  const ahead = { raftIndex: 50, appliedIndex: 50 };
+  const behind = run([[{ ...ahead, role: 'leader' }], [ahead], [{ raftIndex: 40, appliedIndex: 40 }]]);
+  const withCut = (from: string, to: string) => {
+    const links = [{ from, to, cut: true, loss: 0, delayMs: 0 }];
+    const times = { delayMs: null, injectedMs: 2, effectiveMs: 2, healsMs: null };
+    return {
+      ...behind,
+      faults: [{ id: 'f1', type: 'partition', command: '', text: '', targets: [], links, ...times }],
+    };
+  };
+  const problemOf = (now: Observation) => milestoneCheck('caught-up', 0, reachesLeader)(now);
+
+  expect(problemOf(withCut('etcd1', 'etcd3'))).toBeNull();
+  expect(problemOf(withCut('etcd3', 'etcd1'))).toBeNull();
+  expect(problemOf(withCut('etcd2', 'etcd3'))).toBe('etcd3 has applied 40 of 50 entries');
 });

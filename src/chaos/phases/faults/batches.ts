@@ -42,7 +42,8 @@ export function batchOf(queue: Queue<Move>, leftMs: number, plan: Batching): rea
 
 /** The essential trials of a cluster share a stack, so that the restart of all members follows several terms. */
 function clusterOf(entry: FaultEntry | undefined): string | undefined {
-  return entry?.isRetried ? undefined : faultsIn(entry?.trial ?? [])[0]?.cluster;
+  const [fault] = faultsIn(entry?.trial ?? []);
+  return entry?.isRetried || fault?.needsFirstLeader ? undefined : fault?.cluster;
 }
 
 export function isElectionSequence({ trial: [move] }: FaultEntry): boolean {

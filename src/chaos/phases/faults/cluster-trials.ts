@@ -67,10 +67,12 @@ export function clusterTrials(
   const waived = faults.filter((fault) => reasonOf(fault) !== fault.whyUnavailable);
   const stops = allowed.filter(({ verb }) => verb === 'stop');
   const lacksCommit = isRaft(members) && members.some(({ declared }) => declared?.hasCommit === false);
+  // A client tries the first primary first. After one failover, a fault on the leader would miss that client's path.
+  const needsFirstLeader = cluster.isCalled && !isRaft(members);
   return {
     trials: allowed.map((choice) => ({
       essential: `${choice.words} in ${name}`,
-      fault: singleFault(choice, 0, { cluster: name, ...timesOf(choice, cluster, scenario) }),
+      fault: singleFault(choice, 0, { cluster: name, needsFirstLeader, ...timesOf(choice, cluster, scenario) }),
     })),
     qualifiers: qualifiersOf('untested', [
       ...[...new Set(waived.flatMap((fault) => reasonOf(fault) ?? []))].map(

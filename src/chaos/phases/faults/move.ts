@@ -33,8 +33,10 @@ export interface SingleFault {
   readonly failoverMaxMs?: number;
   /** Present if the fault is the kill of a leader whose replication was cut first. */
   readonly afterCut?: ReplicationCut | undefined;
-  /** The fault is an essential trial of this cluster under test. Such trials share a stack. */
+  /** The fault is an essential trial of this cluster under test. Such trials share a stack, unless they have `needsFirstLeader`. */
   readonly cluster?: string;
+  /** The fault must hit the member that led at the start, so no other trial may come first on its stack. */
+  readonly needsFirstLeader?: boolean;
 }
 
 export interface ReplicationCut {

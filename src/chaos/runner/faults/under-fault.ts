@@ -34,6 +34,8 @@ export interface Gap extends Span {
   readonly lastGoodMs?: number;
   /** A heal that is announced this long after the gap has still ended the gap. The default is 0. */
   readonly slackMs?: number;
+  /** Whether the check has sent no request during the gap. */
+  readonly isInterval?: boolean;
 }
 
 /** Whether a correct system would have ended the gap before the heal of `healed`. `faults` were active during the gap. */
@@ -111,11 +113,12 @@ export function whileQuorumIsLeft(groups: readonly string[], topology: Topology)
 /**
  * Whether the fault has caused the gap, and the gap has lasted until the end of the fault. A gap without a failed request
  * must cover half of the fault. After a failed request, a shorter gap counts: a member that is killed and healed at once
- * is back only later, so the first failure may even follow the heal.
+ * is back only later, so the first failure may even follow the heal. A gap without any request must cover the whole fault.
  */
-function lastsUntilHeal({ fromMs, toMs, lastGoodMs, slackMs = 0 }: Gap, record: FaultRecord): boolean {
+function lastsUntilHeal({ fromMs, toMs, lastGoodMs, slackMs = 0, isInterval }: Gap, record: FaultRecord): boolean {
   const endMs = endOf(record);
   if (endMs > toMs + slackMs || toMs <= record.fromMs) return false;
+  if (isInterval) return fromMs <= record.fromMs;
 
   const underFaultMs = endMs - Math.max(fromMs, record.fromMs);
   if (lastGoodMs === undefined) return underFaultMs >= Math.max(gapUnderFaultMinMs, (endMs - record.fromMs) / 2);

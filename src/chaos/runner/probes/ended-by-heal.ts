@@ -34,12 +34,13 @@ export function outageEndedByHeal(
   const { participants } = topology;
   const asked = askedBy(probe, participants);
   const members = participants.filter(isInCluster).map(({ name }) => name);
-  const isAvoidable: GapJudge = (healed, faults) => {
+  const isAvoidable: GapJudge = (healed, active) => {
     if (healed.harm !== 'stops' || !touchedBy(healed).some((name) => members.includes(name))) return false;
-    // Without the relay, no call is observed. So the probe's process counts as calling all that the faults have hit.
-    const assumed = asked.flatMap(({ name: caller }) =>
-      faults.flatMap(touchedBy).map((server) => ({ caller, server, connections: 0 })),
-    );
+    // A slow link may excuse a late response, but does not prevent a failover.
+    const faults = active.filter(({ harm }) => harm !== 'slows');
+    // Without the relay, no call is observed. So the probe's process counts as calling the members that the faults have hit.
+    const servers = faults.flatMap(touchedBy).filter((name) => members.includes(name));
+    const assumed = asked.flatMap(({ name: caller }) => servers.map((server) => ({ caller, server, connections: 0 })));
     const withCalls = { ...topology, calls: [...topology.calls, ...assumed] };
     return !isExcused(probe, asked, withCalls, faults, standbysUnder(faults, participants, now));
   };

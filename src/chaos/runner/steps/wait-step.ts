@@ -1,6 +1,11 @@
 /** The step `wait` for a state of the whole run, such as `caught-up`. */
 import { listed } from '../../../base/english.ts';
-import { followedLeaders, milestoneCheck, removedMembers } from '../../../supervisor/observe/cluster-progress.ts';
+import {
+  followedLeaders,
+  milestoneCheck,
+  reachesLeader,
+  removedMembers,
+} from '../../../supervisor/observe/cluster-progress.ts';
 import { inTerm } from '../../../supervisor/observe/event-text.ts';
 import { isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import type { Milestone } from '../../scenario/scenario.ts';
@@ -18,7 +23,7 @@ export async function waitFor(
   const startMs = context.clock.monotonicMs();
   const problemOf =
     until === 'recovered'
-      ? recoveredCheck(context, checkOf('caught-up', context.clock.now()))
+      ? recoveredCheck(context, checkOf('caught-up', context.clock.now(), reachesLeader))
       : checkOf(until, context.clock.now());
   let lost: string | undefined;
   let crashed: string | undefined;
@@ -59,10 +64,14 @@ export function faultsLeftMs({ run, clock }: StepContext): number {
  * Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for
  * one wait, which begins at `beganMs` in Unix time.
  */
-export function checkOf(until: Exclude<Milestone, 'recovered'>, beganMs?: number): (now: Observation) => string | null {
+export function checkOf(
+  until: Exclude<Milestone, 'recovered'>,
+  beganMs?: number,
+  mustCatchUp?: (name: string, now: Observation) => boolean,
+): (now: Observation) => string | null {
   if (until === 'healed')
     return ({ faults: [fault] }) => (fault === undefined ? null : `a fault is still active: ${fault.text}`);
-  const problemOf = milestoneCheck(until, beganMs);
+  const problemOf = milestoneCheck(until, beganMs, mustCatchUp);
   if (until !== 'caught-up') return problemOf;
   return (now) => absentProblem(now) ?? (hasCluster(now) ? problemOf(now) : null);
 }

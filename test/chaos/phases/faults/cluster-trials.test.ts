@@ -311,3 +311,18 @@ describe('the power failures of etcd', () => {
     expect([await repeatedIn(etcd), await repeatedIn(called)]).toEqual([[], []]);
   });
 });
+
+it('gives each essential trial a fresh stack, if an application calls a cluster that is no Raft', async () => {
+  const called = ({ participants, calls }: Topology) => ({
+    participants: [...participants, liveProcess('web')],
+    tasks: [],
+    calls: [...calls, call('web', 'a')],
+  });
+  const sizeOfBatch = async (topology: Topology) => {
+    const { next, urgent } = await planned(topology);
+    return next(urgent.filter(({ essential }) => essential?.endsWith(' in kv'))).length;
+  };
+  expect(await sizeOfBatch(called(notRaft))).toBe(1);
+  expect(await sizeOfBatch(called(raft))).toBe(4);
+  expect(await sizeOfBatch(notRaft)).toBe(4);
+});

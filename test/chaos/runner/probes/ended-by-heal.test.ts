@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { outageEndedByHeal } from '../../../../src/chaos/runner/probes/ended-by-heal.ts';
+import { type ProbeGap, ProbeGaps } from '../../../../src/chaos/runner/probes/probe-gaps.ts';
 import { liveProcess } from '../../../support/participants.ts';
 import { FakeCluster, faultsOf, membersOf } from '../clusters/fake-cluster.ts';
 
@@ -24,8 +25,23 @@ it.each([
   ['a b c', 'kill a; kill b', undefined, false],
   ['a b c', 'kill a; kill worker', ['web', 'kv', 'worker'], false],
   ['a b c', 'kill a; kill worker', ['web', 'kv'], true],
+  ['a b c', 'kill a; kill worker', undefined, true],
+  ['a b c', 'kill a; delay 5ms --link web=b', undefined, true],
   ['a', 'kill a', undefined, false],
 ])('with the members %s, the faults "%s" and the needs %j, a warning is %s', (names, faults, needs, isWarned) => {
+  expect(warns(names, faults, [{ fromMs: 1_100, toMs: 4_200, lastGoodMs: 900 }], needs)).toBe(isWarned);
+});
+
+it.each([
+  [[500, 5_500], true],
+  [[500, 3_000, 5_500], false],
+])('with good responses only at %j ms, a warning for a fault from 1 s to 4 s is %s', (times, isWarned) => {
+  const gaps = new ProbeGaps();
+  for (const askedMs of times) gaps.add({ askedMs, answeredMs: askedMs + 5, result: { type: 'passed', body: '' } });
+  expect(warns('a b c', 'kill a', gaps.all)).toBe(isWarned);
+});
+
+function warns(names: string, faults: string, gaps: readonly ProbeGap[], needs?: readonly string[]): boolean {
   const members = membersOf('kv', names.split(' '), { mayBeRaft: false });
   const participants = [...members, liveProcess('web'), liveProcess('worker')];
   const cluster = new FakeCluster(names.split(' '));
@@ -37,11 +53,11 @@ it.each([
   }
 
   const probe = { name: 'page', check, limits, process: 'web', ports: [], ...(needs && { needs }) };
-  const warning = outageEndedByHeal(probe, [{ fromMs: 1_100, toMs: 4_200, lastGoodMs: 900 }], {
+  const warning = outageEndedByHeal(probe, gaps, {
     records: timeline.records,
     topology: { participants, tasks: [], calls: [] },
     now: cluster.run.observer.observation(),
     expectedMs: [],
   });
-  expect(warning?.text.includes('{ wait: recovered }') ?? false).toBe(isWarned);
-});
+  return warning?.text.includes('{ wait: recovered }') ?? false;
+}
