@@ -28,8 +28,8 @@ export async function waitFor(
   let lost: string | undefined;
   let crashed: string | undefined;
   const waited = await context.until(withinMs, (now) => {
-    // The verdict is known, so the rest of the time would only delay it.
-    if (until === 'recovered' && now.faults.length === 0) [lost] = context.lostProbes;
+    // Without a heal to come, the verdict is known, and the rest of the timeout would only delay the result.
+    if (until === 'recovered' && now.faults.every(({ healsMs }) => healsMs === null)) [lost] = context.lostProbes;
     const problem = lost === undefined ? problemOf(now) : null;
     crashed = problem === null ? undefined : neededAmong(context.lostMembers, until, now);
     return crashed === undefined ? problem : null;

@@ -214,3 +214,9 @@ it('a step with until: failover gets a warning if nobody takes over', async () =
   const { codes } = await run('steps: [{ fault: kill a, for: 3s, until: failover }]', { ...stuck, promotesMs: null });
   expect(codes).toContain('no-successor');
 });
+
+it('ends the wait for a recovery under a fault soon after the probe has missed its limit', async () => {
+  const { outcome, faultMs } = await run(`steps: [${readme}, { wait: recovered }]`, stuck);
+  expect(outcome).toBe('failed');
+  expect(faultMs).toBeLessThan(30_000);
+});
