@@ -62,6 +62,10 @@ const late = {
 const cachedLate = ['chaos', 'config', 'yaml', 'execa'];
 const dashboard = 'src/ui/open.ts';
 const handover = './src/base/launch/handover.ts';
+const lateFile = './src/base/launch/late-file.ts';
+/** Returns code that loads NAME.js by the expression `load`. The dashboard is an ES module, and has no __dirname. */
+const lateExports = (name, load = `require('./${name}.js')`) =>
+  `require('${lateFile}').loadLateFile((typeof __dirname === 'string' ? __dirname : '.') + '/${name}.js', () => ${load}, require.cache)`;
 /** Modules of Node that many runs never use. Each takes milliseconds to load, so that happens at the first use of what they export. */
 const lateBuiltins = /^node:(?:crypto|dns\/promises|https|tls|worker_threads)$/;
 /** How long a program may run during the build. */
@@ -72,13 +76,14 @@ const loadLate = {
     // Uses require(), because the first import() of a process takes three times as long: it starts Node's loader of ES modules.
     onLoad({ filter: /.*/, namespace: 'late' }, ({ path }) => ({
       contents: cachedLate.includes(path)
-        ? `module.exports = require('${handover}').launch().loadCached?.('${path}') ?? require('./${path}.js');`
-        : `module.exports = require('./${path}.js');`,
+        ? `module.exports = ${lateExports(path, `require('${handover}').launch().loadCached?.('${path}') ?? require('./${path}.js')`)};`
+        : `module.exports = ${lateExports(path)};`,
       resolveDir: root,
     }));
     // This package is a single function, which our own code rarely calls. The first call loads it.
     onLoad({ filter: /^string-width$/, namespace: 'called' }, ({ path }) => ({
-      contents: `let called; module.exports = (text) => (called ??= require('./${path}.js').default)(text);`,
+      contents: `let called; module.exports = (text) => (called ??= ${lateExports(path)}.default)(text);`,
+      resolveDir: root,
     }));
     onLoad({ filter: /.*/, namespace: 'builtin' }, ({ path }) => {
       const getters = Object.keys(require(path)).map((name) => `get ${name}() { return require('${path}').${name}; }`);
@@ -87,12 +92,14 @@ const loadLate = {
     onResolve({ filter: lateBuiltins }, ({ namespace, path }) =>
       namespace === 'builtin' ? { path, external: true } : { path, namespace: 'builtin' },
     );
-    onResolve({ filter: /.*/, namespace: 'called' }, ({ path }) => ({ path, external: true }));
+    onResolve({ filter: /.*/, namespace: 'called' }, ({ path }) =>
+      path === lateFile ? undefined : { path, external: true },
+    );
     onResolve({ filter: /^string-width$/ }, ({ importer, path }) =>
       importer.startsWith(join(root, 'src')) ? { path, namespace: 'called' } : undefined,
     );
     onResolve({ filter: /.*/, namespace: 'late' }, ({ path }) =>
-      path === handover ? undefined : { path, external: true },
+      path === handover || path === lateFile ? undefined : { path, external: true },
     );
     onResolve({ filter: /^(?:yaml|execa)$/ }, ({ kind, path }) =>
       kind === 'entry-point' ? undefined : { path, namespace: 'late' },

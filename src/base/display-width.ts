@@ -4,6 +4,7 @@
  * Pure.
  */
 import stringWidth from 'string-width';
+import { tryOr } from './try-or.ts';
 
 /** These characters take one column each, and are by far the most common. */
 const ascii = /^[\x20-\x7e]*$/;
@@ -67,7 +68,9 @@ function codePointAt(text: string, at: number): string {
 function widthOf(character: string): number {
   let width = known.get(character);
   if (width === undefined) {
-    width = stringWidth(character);
+    // The package is loaded at its first call, and may be missing while clusterctl is installed again.
+    width = tryOr(() => stringWidth(character), undefined);
+    if (width === undefined) return 1;
     if (known.size === knownMax) known.clear();
     known.set(character, width);
   }

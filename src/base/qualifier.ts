@@ -471,6 +471,12 @@ const table = {
     meaning: 'etcd has an alarm at the start, or a removed member is left out',
     remedy: 'follow the message',
   },
+  'lost-folder': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'the state folder has disappeared, or the folder of the run [has moved](supervising.md#if-folders-change)',
+    remedy: 'follow the message; keep git and cleaners away from the state folder',
+  },
   'unused-procfile': {
     level: 'hint',
     meaning: '`--members` without `-f` starts only a cluster, although the project has a Procfile',

@@ -11,6 +11,8 @@ export function messageOf(error: unknown): string {
   // If both addresses of localhost refuse, the error has no message of its own.
   if (error instanceof AggregateError && error.message === '') return messageOf(error.errors[0]);
   if (!isSystemError(error)) return reasonOf(error);
+  if (error.syscall === 'uv_cwd' && errnoCode(error) === 'ENOENT')
+    return 'the working folder has been deleted: change to another folder, or to this one again if it was replaced';
   const { path, address, port = 0 } = error;
   const place = path ?? (address !== undefined && port > 0 ? `${address}:${port}` : address);
   return place === undefined ? reasonOf(error) : `${place}: ${reasonOf(error)}`;

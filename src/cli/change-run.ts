@@ -97,7 +97,7 @@ export async function changeTarget(
   for (const { message } of notes) complain(message);
   for (const { code, message, output = '' } of warnings) {
     const hint = code === 'run-ended' && request.command === 'stop' ? ' (clusterctl stop NAME keeps it alive)' : '';
-    warn(code in failures ? message : qualifier('other-command', message + hint));
+    warn(code in failures ? message : qualifier(code === 'lost-folder' ? code : 'other-command', message + hint));
     quoteOutput(output);
   }
   return warnings.flatMap(({ code }) => failures[code] ?? [])[0] ?? exitCode.ok;

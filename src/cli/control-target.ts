@@ -1,6 +1,6 @@
 /** Finds the supervisor that a command addresses: that of this project, or the one that flags select. */
 
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, statSync } from 'node:fs';
 import { basename, isAbsolute, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pollUntil } from '../base/poll-until.ts';
@@ -10,15 +10,9 @@ import { defaultOptions, defaultProcfile, procfileLocation, sourceOf, stateDirOf
 import { repeatsTestFlags } from '../run/sharing/test-flags.ts';
 import { runVariable } from '../run/variables.ts';
 import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
-import { type Origin, readOrigins } from '../supervisor/control/origin.ts';
-import {
-  controlFolder,
-  filesIn,
-  type Source,
-  searchedFolders,
-  socketPath,
-  sourceText,
-} from '../supervisor/control/path.ts';
+import { awaitRenewals } from '../supervisor/control/living-runs.ts';
+import { type Origin, originAt, readOrigins, socketsOf } from '../supervisor/control/origin.ts';
+import { controlFolder, filesIn, type Source, sourceText } from '../supervisor/control/path.ts';
 import type { AnyRequest, ControlReply, ProcessStatus, RunStatus } from '../supervisor/control/protocol.ts';
 import { readToken, tokenBeside } from '../supervisor/control/token.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
@@ -106,7 +100,10 @@ async function search(flags: TargetValues): Promise<Search> {
   const several = await severalRunsProblem(flags);
   if (several !== null) return missing(several);
   if (await mayRun(flags)) return missing(notResponding);
-  const all = await Promise.all(filesIn(folder.value, '.sock').map(targetAt));
+  const sockets = filesIn(folder.value, '.sock').filter((file) =>
+    lstatSync(file, { throwIfNoEntry: false })?.isSocket(),
+  );
+  const all = await Promise.all(sockets.map(targetAt));
   const others = all.filter((target) => target !== null);
   const list = others.map(({ status }) => `\n  ${wordsFor(status.source)}   (process ${status.pid})`).join('');
   const advice = others.length === 0 ? ': start one with clusterctl start' : `; to select another run, add:${list}`;
@@ -156,6 +153,7 @@ function isFolder(path: string): boolean {
 
 /** Returns the run of this folder, or the one that flags name, or null if it does not run. It looks for no other. */
 export async function findRunHere(flags: RunName): Promise<ControlTarget | null> {
+  await awaitRenewals();
   for (const source of sourcesHere(flags)) {
     const target = await findRunOf(source);
     if (target !== null) return target;
@@ -163,7 +161,7 @@ export async function findRunHere(flags: RunName): Promise<ControlTarget | null>
   const [only, ...others] = await livingOrigins(flags);
   // A suspended run does not respond, but is still the target.
   if (only === undefined || others.length > 0 || (await anyListens(sourcesHere(flags)))) return null;
-  const target = await findRunOf(only.source);
+  const target = await targetAt(only.socket);
   return target?.status.pid === only.pid ? target : null;
 }
 
@@ -179,7 +177,7 @@ function originsHere(flags: RunName): Origin[] {
 
 async function livingOrigins(flags: RunName): Promise<Origin[]> {
   const origins = originsHere(flags).filter(({ pid }) => isAlive(pid));
-  const listen = await Promise.all(origins.map(({ source }) => anyListens([source])));
+  const listen = await Promise.all(origins.map(({ socket }) => mayListen(socket)));
   return origins.filter((_, at) => listen[at]);
 }
 
@@ -200,11 +198,6 @@ export async function anyListens(sources: readonly Source[]): Promise<boolean> {
   return (await Promise.all(sources.flatMap(socketsOf).map(mayListen))).includes(true);
 }
 
-/** Returns the paths at which the supervisor of a source may listen. */
-function socketsOf(source: Source): string[] {
-  return searchedFolders().map((folder) => socketPath(folder, source));
-}
-
 /** Returns the supervisor of exactly this source, or null if none responds. */
 export async function findRunOf(source: Source): Promise<ControlTarget | null> {
   for (const socket of socketsOf(source)) {
@@ -214,9 +207,13 @@ export async function findRunOf(source: Source): Promise<ControlTarget | null> {
   return null;
 }
 
-async function targetAt(address: ControlAddress): Promise<ControlTarget | null> {
-  const reply = await askSupervisor(address, { command: 'status', names: [] });
-  return reply?.ok === true ? { address, status: reply.status } : null;
+async function targetAt(socket: string): Promise<ControlTarget | null> {
+  const reply = await askSupervisor(socket, { command: 'status', names: [] });
+  if (reply?.ok !== true) return null;
+  // For a linked Procfile, releases up to 0.10.0 report the link's target, which no longer selects their run.
+  const origin = originAt(socket);
+  const isNoted = origin?.pid === reply.status.pid && origin.source.type === 'procfile';
+  return { address: socket, status: isNoted ? { ...reply.status, source: sourceText(origin.source) } : reply.status };
 }
 
 async function findOverTcp(

@@ -1,5 +1,6 @@
 /** Executes dashboard actions as the command line would: `run restart web`, `fault kill leader`. */
 import { err, ok, type Result } from '../base/result.ts';
+import { messageOf } from '../base/thrown.ts';
 import type { FaultController } from '../faults/control/controller.ts';
 import type { Run } from '../run/run.ts';
 import {
@@ -17,8 +18,12 @@ export interface ActedOn {
   readonly faults: Pick<FaultController, 'execute'>;
 }
 
-/** Resolves to a sentence about what has happened. */
-export async function actOn(
+/** Resolves to a sentence about what has happened. Never rejects, because a failed action must not end the run. */
+export function actOn(run: ActedOn, action: DashboardAction): Promise<Result<string, string>> {
+  return carryOut(run, action).catch((error: unknown) => err(messageOf(error)));
+}
+
+async function carryOut(
   { supervisor, faults }: ActedOn,
   { words, fault }: DashboardAction,
 ): Promise<Result<string, string>> {

@@ -22,10 +22,12 @@ import { configFile } from '../run/read-config.ts';
 import { envFilesOf } from '../run/read-env.ts';
 import { blockedByUnset, describeWait, pendingWaits, readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
+import { mayListen } from '../supervisor/control/client.ts';
+import { foreignRunAt } from '../supervisor/control/origin.ts';
 import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { endpointsValue } from '../supervisor/etcd/endpoint.ts';
 import { readIfThere, removeIfThere } from '../supervisor/small-files.ts';
-import { complain, detachedVariable, failed, misused } from './complain.ts';
+import { complain, detachedVariable, failed, misused, type Unwritten } from './complain.ts';
 import { findRunOf, nearby } from './control-target.ts';
 import { exitCode, signalCode } from './exit-codes.ts';
 import type { Values } from './flags.ts';
@@ -68,9 +70,17 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
       `${sourceText(source)} is already running (process ${pid}): use clusterctl dashboard to join it, reload to apply changes, run start NAME to add a process, or stop to end it`,
     );
   }
+  const socket = socketPath(folder.value, source);
+  const foreign = foreignRunAt(socket, source);
+  if (foreign !== null && (await mayListen(socket))) {
+    const link = shellWord(sourceText(foreign.source));
+    return failed(
+      `an earlier release (process ${foreign.pid}) runs ${link}, which links to this Procfile, and has its control socket: end that run with clusterctl stop -f ${link}, and start both again`,
+    );
+  }
   await readDescriptors(runOptions(flags));
   const handover = pipeHandover();
-  const file = socketPath(folder.value, source).replace(/\.sock$/, '.said');
+  const file = socket.replace(/\.sock$/, '.said');
   const output = openSync(file, 'w', 0o600);
   const ofNode = [...process.execArgv, ...closedDebuggerFlags(nodeFlags())];
   const child = spawn(process.execPath, argumentsOfSelf(ofNode, process.argv.slice(2)), {
@@ -90,9 +100,15 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   // Before it has a run, the supervisor may say that it waits for a named pipe.
   const forwarding = setInterval(forwardOutput, progressIntervalMs);
   const shown = new Set<string>();
-  const outcome = await outcomeOf(child, ({ waits }) => {
+  let hasSentText = false;
+  const outcome = await outcomeOf(child, (message) => {
     forwardOutput();
-    for (const wait of waits) {
+    if ('unwritten' in message) {
+      hasSentText = true;
+      process.stderr.write(message.unwritten);
+      return;
+    }
+    for (const wait of message.waits) {
       if (!shown.has(wait)) complain(wait);
       shown.add(wait);
     }
@@ -101,6 +117,10 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   forwardOutput();
   if (typeof outcome === 'number') {
     removeIfThere(file);
+    if (outcome !== exitCode.ok && forwarded === 0 && !hasSentText && !child.killed)
+      complain(
+        `the supervisor has ended with code ${outcome}, and could not say why: start without --detach to see the reason`,
+      );
     if (outcome !== exitCode.ok) return outcome;
     return printResult(flags, { version: 1, pid: null, processes: 0, endpoints: [] }, [
       'all processes have already exited',
@@ -140,7 +160,7 @@ function choiceOf({ basedir, procfile, 'state-dir': stateDir, members, 'rpc-port
 }
 
 /** Resolves when the other process is ready, or to its exit code if it exits first. */
-function outcomeOf(child: ChildProcess, onProgress: (progress: Progress) => void): Promise<Ready | number> {
+function outcomeOf(child: ChildProcess, onMessage: (message: Progress | Unwritten) => void): Promise<Ready | number> {
   return new Promise((resolve) => {
     let interrupted: NodeJS.Signals | null = null;
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const) {
@@ -152,12 +172,15 @@ function outcomeOf(child: ChildProcess, onProgress: (progress: Progress) => void
         child.kill('SIGTERM');
       });
     }
-    child.on('message', (message: Ready | Progress) => ('waits' in message ? onProgress(message) : resolve(message)));
+    child.on('message', (message: Ready | Progress | Unwritten) =>
+      'processes' in message ? resolve(message) : onMessage(message),
+    );
     child.once('error', (error) => {
       complain(`cannot start the supervisor: ${messageOf(error)}`);
       resolve(exitCode.failed);
     });
-    child.once('exit', (code, signal) => {
+    // Messages may still arrive after `exit`.
+    child.once('close', (code, signal) => {
       const by = interrupted ?? signal;
       resolve(by === null ? (code ?? exitCode.failed) : signalCode(by));
     });

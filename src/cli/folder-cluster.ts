@@ -2,6 +2,7 @@
 
 import type { FolderCluster } from '../base/launch/handover.ts';
 import { qualifier } from '../base/qualifier.ts';
+import { messageOf } from '../base/thrown.ts';
 import { clientCertificates } from '../run/certificates.ts';
 import { defaultAddressWarning } from '../run/sharing/rules.ts';
 import { runVariable } from '../run/variables.ts';
@@ -9,7 +10,7 @@ import { askSupervisor } from '../supervisor/control/client.ts';
 import type { ProcessStatus } from '../supervisor/control/protocol.ts';
 import { endpointsVariable } from '../supervisor/etcd/endpoint.ts';
 import { clustersOf } from '../supervisor/observe/cluster-progress.ts';
-import { complain } from './complain.ts';
+import { complain, failed } from './complain.ts';
 import { type ControlTarget, findRunHere, severalRunsProblem } from './control-target.ts';
 import { exitCode } from './exit-codes.ts';
 import { valuesOf } from './flags.ts';
@@ -19,7 +20,8 @@ import { warnTest } from './warn-test.ts';
 /** Resolves to null if there is none. Ends the process if it is not clear which one is meant. */
 export async function findFolderCluster(): Promise<FolderCluster | null> {
   const flags = valuesOf(targetFlags, new Map());
-  const run = await findRunHere(flags);
+  // In a deleted working folder, the default address could be the cluster of another checkout.
+  const run = await findRunHere(flags).catch((error: unknown) => process.exit(failed(messageOf(error))));
   // A process of a run has been told its cluster, which need not be the one of its folder.
   const told = (process.env[endpointsVariable] ?? '').split(',').filter((url) => url !== '');
   const members = run === null ? [] : await membersOf(run, told);

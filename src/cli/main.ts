@@ -1,10 +1,12 @@
 /** The `clusterctl` command: reads the command line, then loads only what the command needs. */
 
+import { isAbsolute } from 'node:path';
 import { adoptPipedFilesOfParent } from '../base/files/piped-files.ts';
 import { isQualifier } from '../base/notice.ts';
 import type { Hint } from '../base/qualifier.ts';
 import { ok } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
+import { tryOr } from '../base/try-or.ts';
 import type { Report } from '../run/report.ts';
 import { type CommandLine, flagWarnings, parseArguments } from './arguments.ts';
 import { type Command, loadCommand, namesIn } from './command.ts';
@@ -58,10 +60,11 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   const hints: Hint[] = [];
   const report = command.isTest === true ? reportAsHints(hints) : warn;
   const hasProject = 'basedir' in command.flags;
+  if (hasProject) leaveDeletedFolder(valuesOf(fileFlags, line.given).basedir);
   const read = hasProject ? await withSettingsFiles(line.given, report) : null;
   if (read?.ok === false) return read.error;
   const ofFiles = read?.value ?? resolveSettings(line.given, []);
-  const from = process.cwd();
+  const from = hasProject ? process.cwd() : tryOr(() => process.cwd(), '/');
   const { basedir } = valuesOf(fileFlags, ofFiles.given);
   if (hasProject && basedir !== null && basedir !== '') process.chdir(basedir);
   const mode = command.supervises === true ? 'read' : 'peek';
@@ -75,6 +78,16 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   const code = await command.run({ words, flags, typed: line.typed, from, settings, hints, commands });
   // A finished run must not stay alive because a terminal takes no output, or because some stray process holds a pipe.
   return command.supervises === true ? process.exit(code) : code;
+}
+
+/** In a deleted working folder, as after `git worktree remove`, an absolute `basedir` takes its place. Without such a flag, this throws there. */
+function leaveDeletedFolder(basedir: string | null): void {
+  try {
+    process.cwd();
+  } catch (error) {
+    if (basedir === null || !isAbsolute(basedir)) throw error;
+    process.chdir(basedir);
+  }
 }
 
 /** Returns a `Report` that prints each qualifier as a hint, and adds it to `hints`. An unused flag spoils no pass. */

@@ -14,7 +14,7 @@ export const noCluster =
   'this run has no cluster: start etcd with --members 3, or declare `clusters` in clusterctl.yaml';
 
 export interface ObservedRun {
-  readonly status: Pick<RunStatus, 'version' | 'pid' | 'source'>;
+  readonly status: Pick<RunStatus, 'version' | 'pid' | 'source' | 'lostFolder'>;
   readonly observation: Observation;
 }
 

@@ -71,6 +71,7 @@ export interface RunFaultsOptions {
   /** Variables by which the commands of declared clusters find the run. */
   readonly variables: Readonly<Record<string, string>>;
   readonly onEvent: (event: RunEvent) => void;
+  readonly prepareInjection: () => Outcome;
   /** What only the run can do, because it knows its files. */
   readonly ofRun: Pick<FaultTools, 'chooseRelease' | 'newCertificates' | 'giveNewAddress'>;
 }
@@ -88,6 +89,7 @@ export function newRunFaults({
   isTest,
   variables,
   onEvent,
+  prepareInjection,
   ofRun,
 }: RunFaultsOptions): FaultController {
   const standIns = new StandIns(supervisor, observer, answers);
@@ -146,6 +148,7 @@ export function newRunFaults({
   const controller = new FaultController({
     ...tools,
     ...(remote !== null && { adopt: (plan: FaultPlan) => remote.faults.adopt(plan) }),
+    prepareInjection,
     standIns,
     outsideServers,
     fileLosses: async (name, isGraceful) =>

@@ -1,12 +1,12 @@
 /** Replaces `--base-port auto` by the ports of the checkout, for a run that is about to start. */
 
-import { realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { peekProjectFile } from '../base/files/piped-files.ts';
 import { isQualifier } from '../base/notice.ts';
 import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { portsOf } from '../supervisor/config/ports.ts';
+import { procfileIdentity, realPath } from '../supervisor/control/path.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
 import { autoBasePortMin, type Spec } from '../supervisor/plan.ts';
 import { reserveBasePort } from '../supervisor/ports/checkout-ports.ts';
@@ -33,7 +33,8 @@ export async function withAutoPorts(plan: RunPlan, reader: Reader): Promise<Resu
   if (offsets.length === 0) return ok(plan);
   const file = procfileLocation(options);
   const request = {
-    procfile: join(realpathSync(dirname(file)), basename(file)),
+    procfile: procfileIdentity(file),
+    formerKey: join(realPath(dirname(file)), basename(file)),
     offsets,
     fixedPorts: specs.flatMap(fixedOf),
   };

@@ -95,6 +95,12 @@ function newCertificates({ member, client }: ClusterCertificates, authorityName:
   };
 }
 
+/** Returns the paths of all files. The authority comes last, because `keptCertificates` takes that file for the whole. */
+export function certificateFiles(stateDir: string): readonly string[] {
+  const { member, client } = pathsIn(stateDir);
+  return [member.cert, member.key, client.cert, client.key, client.cacert];
+}
+
 function pathsIn(stateDir: string): ClusterCertificates {
   const folder = join(stateDir, 'certificates');
   const pathsOf = (name: string): Certificates => ({

@@ -1,31 +1,44 @@
 /**
- * Keeps a run reachable at the private socket of its source. Another run may have the socket first, and the system deletes its folder when
- * the user logs out. So the run checks now and then whether it has to listen again.
+ * Keeps a run reachable at the private socket of its source. Another run may have the socket first, the system deletes the socket and its
+ * note at a logout or after some days, and the source changes if its folder is renamed. So the run checks all of that now and then.
  */
+import { dirname } from 'node:path';
 import { qualifier } from '../base/qualifier.ts';
+import { messageOf } from '../base/thrown.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
-import { noteOrigin } from '../supervisor/control/origin.ts';
+import { listRun, unlistRun } from '../supervisor/control/living-runs.ts';
+import { noteOrigin, removeAlias, removeOrigin } from '../supervisor/control/origin.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
 import type { Report } from './report.ts';
 
+/** Where a run is now. */
+export interface RunPlace {
+  readonly source: Source;
+  /** Commands in these folders find the run without naming it. A test has none, and leaves no note. */
+  readonly folders: readonly string[];
+  /** The working folder of the supervisor. */
+  readonly cwd: string;
+}
+
 export class ControlSocket {
-  readonly #source: Source;
-  readonly #folders: readonly string[];
+  readonly #place: () => RunPlace;
   readonly #handler: Handler;
   readonly #report: Report;
-  /** The last one is the newest. Those before it have lost their path, but still serve their connections. */
+  /** The last server is the newest. Those before it have lost their path, but still serve their connections. */
   readonly #servers: ControlServer[] = [];
+  /** The source and the path of the newest server, until the run leaves that socket. */
+  #current: { readonly source: Source; readonly socket: string } | null = null;
   /** The process that runs the same source and has the socket, or null. */
   #holder: number | null = null;
   #reconciling: Promise<void> | null = null;
+  #isListed = false;
+  #hasNoteFailed = false;
   #isClosed = false;
 
-  /** Commands in the `folders` find the run without naming it. */
-  constructor(source: Source, folders: readonly string[], handler: Handler, report: Report) {
-    this.#folders = folders;
-    this.#source = source;
+  constructor(place: () => RunPlace, handler: Handler, report: Report) {
+    this.#place = place;
     this.#handler = handler;
     this.#report = report;
   }
@@ -35,11 +48,10 @@ export class ControlSocket {
     return this.#servers.at(-1)?.isReachable === true;
   }
 
-  /** Listens, unless the socket is there already or belongs to another living run. Rejects if it cannot. */
+  /** Listens and renews the note, unless the socket belongs to another living run. Rejects if it cannot listen. */
   reconcile(): Promise<void> {
-    const isTaken = this.#holder !== null && isAlive(this.#holder);
-    if (this.#isClosed || this.isOpen || isTaken) return Promise.resolve();
-    this.#reconciling ??= this.#listen().finally(() => {
+    if (this.#isClosed) return Promise.resolve();
+    this.#reconciling ??= this.#reconcile(this.#place()).finally(() => {
       this.#reconciling = null;
     });
     return this.#reconciling;
@@ -48,26 +60,74 @@ export class ControlSocket {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#reconciling?.catch(() => {});
+    this.#unlist();
+    if (this.#current !== null) removeAlias(this.#current);
     await Promise.all(this.#servers.map((server) => server.close()));
   }
 
-  async #listen(): Promise<void> {
+  async #reconcile(place: RunPlace): Promise<void> {
+    this.#leaveUnless(place.source);
+    try {
+      if (!this.isOpen && (this.#holder === null || !isAlive(this.#holder))) await this.#listen(place.source);
+    } finally {
+      if (this.isOpen) this.#note(place);
+      else this.#unlist();
+    }
+  }
+
+  /** Frees the socket of a source whose folder has moved, for another checkout at that path. */
+  #leaveUnless(source: Source): void {
+    const current = this.#current;
+    if (current === null || JSON.stringify(current.source) === JSON.stringify(source)) return;
+    if (this.isOpen) {
+      removeOrigin(current.socket);
+      removeAlias(current);
+      void this.#servers.at(-1)?.stopListening();
+    }
+    this.#current = null;
+  }
+
+  async #listen(source: Source): Promise<void> {
     const folder = controlFolder();
     if (!folder.ok) throw new Error(folder.error);
-    const listening = await ControlServer.listen(socketPath(folder.value, this.#source), this.#handler);
+    const socket = socketPath(folder.value, source);
+    const listening = await ControlServer.listen(socket, this.#handler);
     const before = this.#holder;
     if (listening.type === 'listening') {
       this.#servers.push(listening.server);
+      this.#current = { source, socket };
       this.#holder = null;
-      if (this.#folders.length > 0) noteOrigin(folder.value, this.#source, this.#folders);
       if (before !== null) this.#report(`process ${before} has ended: \`run\` commands now go to this run`);
       return;
     }
     const { pid, startedAt: since } = listening.by;
+    this.#current = null;
     this.#holder = pid;
-    const source = sourceText(this.#source);
     this.#report(
-      qualifier('other-run', `${source} is run by process ${pid} already, since ${since}; \`run\` commands go there`),
+      qualifier(
+        'other-run',
+        `${sourceText(source)} is run by process ${pid} already, since ${since}; \`run\` commands go there`,
+      ),
     );
+  }
+
+  #note({ folders, cwd }: RunPlace): void {
+    if (this.#current === null || folders.length === 0) return;
+    const origin = { ...this.#current, folders };
+    try {
+      noteOrigin(origin);
+      listRun(origin, cwd);
+      this.#isListed = true;
+    } catch (error) {
+      this.#unlist();
+      const text = `cannot write the note of this run in ${dirname(origin.socket)}, so a test may not notice the run: ${messageOf(error)}`;
+      if (!this.#hasNoteFailed) this.#report(qualifier('not-saved', text));
+      this.#hasNoteFailed = true;
+    }
+  }
+
+  #unlist(): void {
+    if (this.#isListed) unlistRun();
+    this.#isListed = false;
   }
 }

@@ -6,6 +6,7 @@ import { isQualifierCode, type Qualifier, qualifier, qualifiersOf, rowOf } from 
 import { err, ok, type Result } from '../base/result.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import { messageOf } from '../base/thrown.ts';
+import { tryOr } from '../base/try-or.ts';
 import type { FaultController } from '../faults/control/controller.ts';
 import { checkFaultCommand } from '../faults/planning/check-command.ts';
 import { parseFault } from '../faults/planning/parse.ts';
@@ -35,8 +36,10 @@ import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { terminalsOf } from '../supervisor/process/terminals.ts';
 import type { ServiceMonitor } from '../supervisor/services/monitor.ts';
-import { ControlSocket } from './control-socket.ts';
+import { createIfMissing } from '../supervisor/small-files.ts';
+import { ControlSocket, type RunPlace } from './control-socket.ts';
 import { runEnvironment } from './environment.ts';
+import type { FolderWatch } from './folder-watch.ts';
 import { needsProcess } from './in-process.ts';
 import type { ControlOptions, RunOptions } from './options.ts';
 import type { WatchedRun } from './ready.ts';
@@ -49,6 +52,7 @@ const role = /^(?:leader|follower|random)$|^(?:leader|follower|used-by):/;
 /** What the remote control reaches. */
 export interface ControlledRun extends WatchedRun {
   readonly source: Source;
+  readonly folders: Pick<FolderWatch, 'move' | 'currentPath' | 'warning'>;
   readonly options: RunOptions;
   readonly services: ServiceMonitor;
   undeclared(): Promise<readonly UndeclaredAddress[]>;
@@ -78,6 +82,12 @@ export interface RunControl {
   close(): Promise<void>;
 }
 
+interface ControlPort {
+  readonly server: ControlServer;
+  /** Writes the file of the token again if a cleaner has deleted that file. */
+  keepToken(): void;
+}
+
 /** Opens the control. If that fails, says why, and the processes run without it. */
 export async function openControl(
   run: ControlledRun,
@@ -86,8 +96,14 @@ export async function openControl(
   report: Report,
 ): Promise<RunControl> {
   const handler = handlerOf(run, mux);
-  const socket = options.socket ? new ControlSocket(run.source, options.folders ?? [], handler, report) : null;
-  let port: ControlServer | null = null;
+  const cwd = process.cwd();
+  const place = (): RunPlace => ({
+    source: run.source,
+    folders: (options.folders ?? []).map((folder) => run.folders.currentPath(folder)),
+    cwd: run.folders.currentPath(cwd),
+  });
+  const socket = options.socket ? new ControlSocket(place, handler, report) : null;
+  let port: ControlPort | null = null;
   try {
     await socket?.reconcile();
     if (options.tcp !== null) port = await onPort(run.source, options.tcp, options.tokenFile, handler, report);
@@ -99,9 +115,12 @@ export async function openControl(
     get isOpen() {
       return port !== null || socket?.isOpen === true;
     },
-    reconcile: () => void socket?.reconcile().catch(() => {}), // the folder may come back later
+    reconcile() {
+      void socket?.reconcile().catch(() => {}); // the folder may come back later
+      port?.keepToken();
+    },
     close: async () => {
-      await Promise.all([socket?.close(), port?.close()]);
+      await Promise.all([socket?.close(), port?.server.close()]);
     },
   };
 }
@@ -110,17 +129,21 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   const { supervisor, observer, faults, requests } = run;
   const startedAt = new Date();
   const resets = new SerialQueue();
-  const source = sourceText(run.source);
+  const folderFacts = (): Pick<RunStatus, 'lostFolder' | 'moved'> => {
+    const [lostFolder, moved] = [run.folders.warning(), run.folders.move];
+    return { ...(lostFolder !== null && { lostFolder }), ...(moved !== undefined && { moved }) };
+  };
   const status = (): RunStatus => ({
     version: 1,
     pid: process.pid,
-    source,
+    source: sourceText(run.source),
     startedAt: startedAt.toISOString(),
     history: run.history,
     faults: faults.faults(),
     ...(run.services.facts.length > 0 && { services: run.services.facts }),
     ...(run.groups.size > 0 && { groups: Object.fromEntries(run.groups) }),
     processes: run.everybody.map((participant) => participant.status(new Date())),
+    ...folderFacts(),
   });
   const executeFault = async (request: FaultRequest): Promise<ControlReply> => {
     const command = request.fault === undefined ? parseFault(request.words) : checkFaultCommand(request.fault);
@@ -170,7 +193,9 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     done.value?.forEach(warn);
     if (supervisor.isOver && !supervisor.stopping)
       warn({ code: 'run-ended', message: 'the run has ended, because no process is left' });
-    return { ok: true, status: status(), ...(warnings.length > 0 && { warnings }), ...(notes.length > 0 && { notes }) };
+    const current = status();
+    if (current.lostFolder !== undefined) warn({ code: 'lost-folder', message: current.lostFolder });
+    return { ok: true, status: current, ...(warnings.length > 0 && { warnings }), ...(notes.length > 0 && { notes }) };
   };
   const control = async (request: ControlRequest): Promise<ControlReply> => {
     const specs = run.everybody.map(({ spec }) => spec);
@@ -206,7 +231,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       }
       if (request.command === 'warn') return addWarning(request.code, request.text);
       if (request.command === 'holdings')
-        return { ok: true, status: status(), holdings: await holdingsOf(supervisor.processes) };
+        return { ok: true, status: status(), holdings: await holdingsOf(supervisor.processes, run.folders.move) };
       if (request.command === 'ports') {
         const [undeclared] = await Promise.all([run.undeclared(), observer.ports.scan(), run.services.refresh(0)]);
         const current = { ...status(), ...(undeclared.length > 0 && { undeclared }) };
@@ -279,7 +304,7 @@ async function onPort(
   tokenFile: string | null,
   handler: Handler,
   report: Report,
-): Promise<ControlServer> {
+): Promise<ControlPort> {
   const file = tokenFile === null ? tokenFileOf(source) : ok(resolve(tokenFile));
   // Each run has a new token, unless the user keeps one, or another living run of the same source shares the file.
   const isKept = tokenFile !== null || (await otherRun(source)) !== null;
@@ -292,7 +317,8 @@ async function onPort(
   const server = await ControlServer.listenTcp(host, port, token.value, { ...handler, answer });
   const shown = host.includes(':') ? `[${host}]` : host;
   report(`control at --control-tcp ${shown}:${server.port} --control-token-file ${file.ok ? file.value : ''}`);
-  return server;
+  const restore = () => tokenFile === null && file.ok && createIfMissing(file.value, `${token.value}\n`, 0o600);
+  return { server, keepToken: () => void tryOr(restore, false) };
 }
 
 /**

@@ -16,7 +16,9 @@ type EtcdOptions = Pick<RunOptions, 'etcd'>;
 export function etcdFor({ etcd }: EtcdOptions, path: string, needed: boolean): Result<EtcdChoice, string> {
   const bundled = bundledFolders();
   const chosen = bundled.ok ? chooseEtcd(etcd ?? 'bundled', bundled.value, path, process.cwd()) : bundled;
-  return chosen.ok || needed ? chosen : ok({ path, description: '', isBundled: false, isProgram: false, close() {} });
+  return chosen.ok || needed
+    ? chosen
+    : ok({ path, description: '', isBundled: false, isProgram: false, restore: () => null, close() {} });
 }
 
 /** Returns the variable that selects the release of the bundled programs. Fails if no member is bundled. */

@@ -4,6 +4,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { type ReleaseName, releaseVariable } from '../etcd/releases.ts';
 import { type EtcdChoice, findOnPath } from '../supervisor/etcd/binary.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
+import { bundledFolders } from './bundled-folders.ts';
 import { etcdFor } from './etcd-choice.ts';
 import type { RunPlan } from './plan.ts';
 
@@ -45,6 +46,12 @@ export class Etcds {
 
   of(name: string): EtcdChoice {
     return this.#chosen.get(name) ?? this.#usual;
+  }
+
+  /** Call this before the process starts. See `EtcdChoice.restore`. */
+  restore(name: string): string | null {
+    bundledFolders(); // a single executable may have its links in the temporary folder
+    return this.of(name).restore();
   }
 
   /** Lets a process find this etcd from now on: `bundled`, `system` or a path. Returns what takes that back. */

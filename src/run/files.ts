@@ -45,6 +45,8 @@ export class SourceFiles implements RunFiles {
   #scaled: Scaled = new Map();
   readonly #resources: RunResources;
   readonly #reader: Reader;
+  /** Returns why the files must not be read, as when their paths lead into another checkout. Otherwise null. */
+  readProblem: () => string | null = () => null;
 
   /** `specs` are what the run begins with. */
   constructor(plan: RunPlan, specs: readonly Spec[], resources: RunResources, reader: Reader) {
@@ -71,7 +73,10 @@ export class SourceFiles implements RunFiles {
     return this.#plan.config;
   }
 
-  async read(rereading: Rereading): Promise<Result<readonly ProcessSpec[], string>> {
+  async read(
+    rereading: Rereading,
+    problemOf: (specs: readonly ProcessSpec[]) => string | null,
+  ): Promise<Result<readonly ProcessSpec[], string>> {
     const renewal = await this.#renewPipes();
     const unrenewed = renewal.ok ? renewal.value : [];
     const errors = renewal.ok
@@ -82,9 +87,11 @@ export class SourceFiles implements RunFiles {
       errors.length > 0
         ? err(errors.join('\n'))
         : await this.#readFor(withoutMissing(this.#options, this.#config), this.#reader.report);
-    if (!read.ok) {
+    const problem = read.ok ? problemOf(read.value.map(({ process }) => process)) : null;
+    if (problem !== null) this.#reader.report(problem);
+    if (!read.ok || problem !== null) {
       this.#reader.report('reload: nothing has changed, for the reasons above');
-      return read;
+      return read.ok ? err(problem ?? '') : read;
     }
     if (this.#config.basePort !== this.#initialBasePort)
       this.#reader.report(
@@ -255,6 +262,8 @@ export class SourceFiles implements RunFiles {
       show(notice);
     };
     try {
+      const problem = this.readProblem();
+      if (problem !== null) throw new Error(problem);
       const plan = await planRun(options, { ...this.#reader, report }, scaled);
       if (!plan.ok) return err(notices.map(noticeText).join('\n'));
       this.#plan = plan.value;

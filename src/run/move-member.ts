@@ -1,14 +1,16 @@
 /** Gives a member of a generated cluster new ports while its run goes on. */
 import { ok, type Result } from '../base/result.ts';
 import { moveMember } from '../supervisor/etcd/cluster-state.ts';
+import type { ClusterStore } from '../supervisor/etcd/clusters-file.ts';
 import { joiningEnv } from '../supervisor/etcd/members.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { SourceFiles } from './files.ts';
-import { type RunOptions, stateDirOf } from './options.ts';
+import type { RunOptions } from './options.ts';
 import { portOptions } from './planned-specs.ts';
 
 interface MovingRun {
   readonly options: RunOptions;
+  readonly clusters: ClusterStore;
   readonly processes: readonly SupervisedProcess[];
   readonly files: Pick<SourceFiles, 'again'>;
   /** The client ports that the run has had. A client of an old address must not reach a member again. */
@@ -17,8 +19,8 @@ interface MovingRun {
 
 /** The members use the new address from their next start on. Other processes keep their variables, as if these were their configuration. */
 export async function giveNewAddress(name: string, run: MovingRun): Promise<Result<void, string>> {
-  const { options, processes, files, ports } = run;
-  const members = await moveMember(stateDirOf(options), name, ports, portOptions(options));
+  const { options, clusters, processes, files, ports } = run;
+  const members = await moveMember(clusters, name, ports, portOptions(options));
   if (!members.ok) return members;
   for (const process of processes.filter(({ spec }) => members.value.includes(spec.name))) {
     const next = await files.again(process.spec.name);

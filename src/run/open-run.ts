@@ -1,9 +1,10 @@
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
+import { inheritHistory } from './former-history.ts';
 import { HarmGuard } from './harm-guard.ts';
 import { takenFixedPorts } from './isolated.ts';
-import { stateDirOf } from './options.ts';
+import { sourceOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
 import { deleteClusterData, portOptions } from './planned-specs.ts';
 import { processSettings } from './process-settings.ts';
@@ -30,6 +31,7 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
         'as process 1, clusterctl cannot reap orphans, which stay as zombies: use `docker run --init`',
       ),
     );
+  if (plan.options.history !== null) inheritHistory(sourceOf(plan.options), report);
   const resources = await openResources(plan, report);
   if (!resources.ok) return failed(resources.error);
   let run: Run | null = null;
@@ -37,7 +39,8 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
     if (plan.options.fresh) {
       const { options, planned } = plan;
       const links = { route: resources.value.fabric.route, tls: options.tls };
-      const renewed = await deleteClusterData(planned.specs, stateDirOf(options), links, portOptions(options), report);
+      const { clusters } = resources.value.stateFolder;
+      const renewed = await deleteClusterData(planned.specs, clusters, links, portOptions(options), report);
       if (!renewed.ok) return failed(renewed.error);
     }
     const prepared = await prepare(plan, [], resources.value);

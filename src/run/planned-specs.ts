@@ -8,6 +8,7 @@ import { type Config, dependenciesOf, emptyConfig } from '../supervisor/config/s
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import type { Variable } from '../supervisor/env-file/merge.ts';
 import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervisor/etcd/cluster-state.ts';
+import type { ClusterStore } from '../supervisor/etcd/clusters-file.ts';
 import { commandOption, runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
 import { type GeneratedCluster, type PeerLinks, peerScheme, portOffsetMax } from '../supervisor/etcd/members.ts';
@@ -278,7 +279,7 @@ export function portOptions({ clientPort, isIsolated }: Pick<RunOptions, 'client
  */
 export async function clustersOf(
   specs: readonly Spec[],
-  stateDir: string,
+  store: ClusterStore,
   starting: readonly Spec[],
   links: WantedLinks,
   ports: PortOptions,
@@ -288,7 +289,7 @@ export async function clustersOf(
     if (name === null || clusters.has(name)) continue;
     const members = starting.filter((spec) => spec.cluster === name).map((spec) => spec.name);
     const peers = linksOf({ clusterMembers, command }, links);
-    const cluster = await loadOrCreateCluster(stateDir, name, clusterMembers, members, peers, ports);
+    const cluster = await loadOrCreateCluster(store, name, clusterMembers, members, peers, ports);
     if (!cluster.ok) return cluster;
     clusters.set(name, cluster.value);
   }
@@ -298,14 +299,14 @@ export async function clustersOf(
 /** Reports and deletes the data of generated clusters. An etcd with its own data folder keeps its data. */
 export async function deleteClusterData(
   specs: readonly Spec[],
-  stateDir: string,
+  store: ClusterStore,
   links: WantedLinks,
   ports: PortOptions,
   report: Report,
 ): Promise<Result<void, string>> {
   const clusters = new Map(specs.flatMap((spec) => (spec.cluster === null ? [] : [[spec.cluster, spec] as const])));
   for (const [name, spec] of clusters) {
-    const renewed = await renewCluster(stateDir, name, linksOf(spec, links), ports.first, (message) =>
+    const renewed = await renewCluster(store, name, linksOf(spec, links), ports.first, (message) =>
       report(`--fresh: ${message}`),
     );
     if (!renewed.ok) return renewed;

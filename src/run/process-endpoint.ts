@@ -49,10 +49,10 @@ export async function etcdOptionOf({ command, env, cwd }: EtcdCall): Promise<Etc
   return (file === null ? null : await etcdFileOption(resolve(cwd, file))) ?? given;
 }
 
-/** Reads etcd's own config file. Returns null if it cannot be read, which etcd itself will report. */
+/** Reads etcd's own config file. Returns null if it cannot be read, which etcd itself will report. Rejects if the parser is missing. */
 async function etcdFileOption(file: string): Promise<EtcdOption | null> {
+  const { readGoYaml } = await import('../base/files/go-yaml.ts');
   try {
-    const { readGoYaml } = await import('../base/files/go-yaml.ts');
     const content = readGoYaml(readTextFile(file, yamlBytesMax).text);
     return content.ok ? fileOption(content.value) : null;
   } catch {

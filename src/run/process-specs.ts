@@ -3,7 +3,6 @@
 import type { Notice } from '../base/notice.ts';
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { tryOr } from '../base/try-or.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { DiskTracers } from '../faults/disk/tracers.ts';
 import type { ClusterFabric } from '../faults/links/cluster-fabric.ts';
@@ -18,7 +17,6 @@ import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { endpointsVariable, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
 import { hasToBeReplaced, hasToJoin, joiningEnvOf, undoDamage } from '../supervisor/etcd/fault-notes.ts';
 import type { GeneratedCluster } from '../supervisor/etcd/members.ts';
-import { makeFolder } from '../supervisor/make-folder.ts';
 import { type Participant, withAddresses } from '../supervisor/participant.ts';
 import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
 import { loadTerminals } from '../supervisor/process/on-terminal.ts';
@@ -34,7 +32,7 @@ import type { Etcds } from './etcds.ts';
 import { asObject } from './in-process.ts';
 import { plannedParticipant } from './inventory.ts';
 import { isolatedData } from './isolated.ts';
-import { type RunOptions, stateDirOf } from './options.ts';
+import type { RunOptions } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { clustersOf, portOptions } from './planned-specs.ts';
@@ -45,6 +43,7 @@ import type { RemoteCluster } from './remote-cluster.ts';
 import { withRelayedServices } from './services.ts';
 import type { SharingCheck } from './sharing/sharing-check.ts';
 import { withTestEnv } from './sharing/test-env.ts';
+import type { StateFolder } from './state-folder.ts';
 import { unsetVariables } from './unset-variables.ts';
 import { certificateVariables, portVariables, runVariable, unlessSet } from './variables.ts';
 
@@ -64,6 +63,7 @@ export function warningsOf(prepared: readonly Prepared[]): readonly Notice[] {
 
 /** What the processes of a run have in common. */
 export interface RunResources {
+  readonly stateFolder: StateFolder;
   readonly etcds: Etcds;
   /** For the admin sockets of bundled members. Null if they offer none. */
   readonly admin: AdminFolder | null;
@@ -90,11 +90,12 @@ export async function prepare(
   const { options, planned } = plan;
   const specs = keepPorts(before, planned.specs);
   const starting = specs.filter((spec) => !before.some((running) => running.name === spec.name));
-  const stateDir = stateDirOf(options);
+  const { stateFolder } = resources;
+  const stateDir = stateFolder.path;
+  if (before.length > 0 && stateFolder.isIncomplete) stateFolder.restore();
   const clusters = await clustersFor(options, specs, starting, resources);
   if (!clusters.ok) return clusters;
-  // A project in a read-only folder must still run, as long as it keeps no data there.
-  if (starting.length > 0) tryOr(() => makeFolder(stateDir), undefined);
+  if (starting.length > 0) stateFolder.restore();
   const relay = resources.relay?.tap === null ? resources.relay : null;
   const elsewhere = resources.remote?.members.map(({ spec }) => spec) ?? [];
   const prepared: Prepared[] = [];
@@ -204,11 +205,11 @@ async function clustersFor(
   options: RunOptions,
   specs: readonly Spec[],
   starting: readonly Spec[],
-  { fabric, ports }: RunResources,
+  { stateFolder, fabric, ports }: RunResources,
 ): Promise<Result<ReadonlyMap<string, GeneratedCluster>, string>> {
-  const stateDir = stateDirOf(options);
+  const stateDir = stateFolder.path;
   const links = { route: fabric.route, tls: options.tls };
-  const clusters = await clustersOf(specs, stateDir, starting, links, { ...portOptions(options), ofRun: ports });
+  const clusters = await clustersOf(specs, stateFolder.clusters, starting, links, portOptions(options));
   if (!clusters.ok) return clusters;
   const all = [...clusters.value.values()];
   for (const { members } of all) for (const { clientPort } of members) ports.add(clientPort);
@@ -218,6 +219,7 @@ async function clustersFor(
       `the cluster in ${stateDir} was created without TLS: choose another --state-dir, or begin with empty data (--fresh)`,
     );
   if (options.tls) makeCertificates(stateDir);
+  stateFolder.rememberCertificates();
   for (const { name, cluster } of starting) if (cluster !== null) undoDamage(memberDataDir(stateDir, name));
   const joined = await fabric.join(clusters.value);
   return joined.ok ? clusters : joined;

@@ -22,6 +22,7 @@ import { programsFolder } from './programs.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
 import type { Report } from './report.ts';
 import { SharingCheck } from './sharing/sharing-check.ts';
+import { StateFolder } from './state-folder.ts';
 
 export interface OpenResources extends RunResources {
   /** The state of the features that the relay and the tracers need, if the run has those. */
@@ -64,6 +65,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
   const services = new ServiceMonitor();
   const sharing = new SharingCheck(options, admin?.path ?? null, report);
   return ok({
+    stateFolder: new StateFolder(options, report),
     sharing,
     etcds,
     admin,

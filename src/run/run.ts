@@ -16,7 +16,7 @@ import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { Warn } from '../supervisor/commands.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
 import { containerAddresses, withContainers } from '../supervisor/containers/container-addresses.ts';
-import type { Source } from '../supervisor/control/path.ts';
+import { resolvedSource, type Source, withPath } from '../supervisor/control/path.ts';
 import type { ControlRequest, DashboardSetup, WaitedRequest } from '../supervisor/control/protocol.ts';
 import { filledIn } from '../supervisor/env-file/template.ts';
 import { eventText } from '../supervisor/observe/event-text.ts';
@@ -37,9 +37,9 @@ import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
 import { renewedCertificates } from './certificates.ts';
 import { chooseEtcd } from './choose-etcd.ts';
 import { openControl, type RunControl } from './control.ts';
-import { DataFolders } from './data-folders.ts';
 import { platformWith, terminals } from './features.ts';
 import { SourceFiles } from './files.ts';
+import { FolderWatch } from './folder-watch.ts';
 import type { HarmGuard } from './harm-guard.ts';
 import { openHistory } from './history.ts';
 import { giveNewAddress } from './move-member.ts';
@@ -75,8 +75,7 @@ export interface RunHost extends Reader {
 }
 
 export class Run {
-  /** The identifier by which other commands find the run. */
-  readonly source: Source;
+  readonly folders: FolderWatch;
   readonly supervisor: Supervisor;
   readonly observer: Observer;
   readonly faults: FaultController;
@@ -95,6 +94,8 @@ export class Run {
   /** Tells the user. Unlike the host's own `report`, it ends a test at a harmful warning. */
   readonly report: Report;
   readonly #plan: RunPlan;
+  /** The source at the start. */
+  readonly #source: Source;
   readonly #resources: OpenResources;
   readonly #files: SourceFiles;
   readonly #logs: RunLogs;
@@ -105,7 +106,8 @@ export class Run {
   #opening: Promise<RunControl> | null = null;
   /** Null until it is open. */
   #control: RunControl | null = null;
-  readonly #dataFolders = new DataFolders();
+  /** How many processes were ready at the last change. */
+  #readyCount = 0;
   #reconciling: NodeJS.Timeout | undefined;
   #isOver = false;
   #closing: Promise<void> | null = null;
@@ -126,15 +128,19 @@ export class Run {
     this.#plan = plan;
     this.report = report;
     this.#resources = resources;
-    this.source = sourceOf(options);
+    this.#source = resolvedSource(sourceOf(options));
+    const processes = () => this.supervisor.processes;
+    const { stateFolder, etcds } = resources;
+    this.folders = new FolderWatch({ stateFolder, etcds, isTest: options.isIsolated, processes, report });
     this.#files = new SourceFiles(plan, specs, resources, { report, checkKeys });
+    this.#files.readProblem = () => this.folders.restartProblem([]);
     const { remote } = resources;
     this.remote = remote;
     const nameWidth = Math.max(
       ...[...specs, ...this.#remoteSpecs(), ...resources.services.facts].map((spec) => displayWidth(spec.name)),
     );
     this.#logs = new RunLogs(new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth }, report), {
-      openHistory: () => openHistory(this.source, options.history, report),
+      openHistory: () => openHistory(this.#source, options.history, report),
       colourIndexOf: (name) => this.#colourIndexOf(name),
       readerOf: (name) => this.observer.logReader(name),
       isDeclared: (name) => this.supervisor.processes.some(({ spec }) => spec.name === name && spec.membership),
@@ -165,6 +171,7 @@ export class Run {
         started: (spec, pid) => this.#started(spec, pid),
         exited: (spec, exit) => this.#exited(spec, exit),
         mayStart: () => this.#mayStart(),
+        folders: this.folders,
         admitsRequest: (process, request) =>
           resources.sharing.admitsRequest(process, request, this.supervisor.processes),
         changed: () => this.#changed(),
@@ -198,12 +205,14 @@ export class Run {
       isTest: options.isIsolated,
       variables: options.isIsolated ? { [runVariable]: stateDirOf(options) } : {},
       onEvent: (event) => this.observer.record(event),
+      prepareInjection: () => this.folders.prepareChange(),
       ofRun: {
         chooseRelease: (name, release) => resources.etcds.chooseRelease(name, release, this.supervisor.processes),
         newCertificates: () => renewedCertificates(stateDirOf(options)),
         giveNewAddress: (name) =>
           giveNewAddress(name, {
             options,
+            clusters: stateFolder.clusters,
             processes: this.supervisor.processes,
             files: this.#files,
             ports: resources.ports,
@@ -220,6 +229,11 @@ export class Run {
     void this.ended.then(() => {
       this.#isOver = true;
     });
+  }
+
+  /** The identifier by which other commands find the run. It follows a renamed folder. */
+  get source(): Source {
+    return withPath(this.#source, (path) => this.folders.currentPath(path));
   }
 
   /** The members that run elsewhere, and the processes. */
@@ -372,6 +386,8 @@ export class Run {
 
   /** Changes how many instances of these entries run. */
   async scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>> {
+    const prepared = this.folders.prepareChange();
+    if (!prepared.ok) return prepared;
     const { scale } = await import('./scale.ts');
     const { supervisor, faults, ending } = this;
     return scale(counts, {
@@ -380,6 +396,7 @@ export class Run {
       ending,
       files: this.#files,
       options: this.#plan.options,
+      clusters: this.#resources.stateFolder.clusters,
       report: this.report,
     });
   }
@@ -558,6 +575,10 @@ export class Run {
 
   #changed(): void {
     this.observer.changed();
+    // A folder may disappear before the first poll has seen its data.
+    const wasReady = this.#readyCount;
+    this.#readyCount = this.supervisor.processes.filter(({ ready }) => ready).length;
+    if (this.#readyCount > wasReady) this.folders.check();
     for (const { spec, containers } of this.relay === null ? [] : this.supervisor.processes)
       if (containers.running.length > 0) this.relay?.publish(spec.name, containerAddresses(containers.running, spec));
     // Stopping processes must not wait for messages that a fault holds forever.
@@ -573,7 +594,7 @@ export class Run {
     this.#control?.reconcile();
     if (this.#resources.admin?.restore() === true) this.faults.rewriteOrders();
     this.#resources.sharing.observe(this.supervisor.processes);
-    this.#dataFolders.check(this.supervisor.processes);
+    this.folders.poll();
     this.#logs.reconcile();
   }
 

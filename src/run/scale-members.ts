@@ -13,6 +13,7 @@ import { addMember, memberAt, readMembership, removeMember, tryPromotion } from 
 import type { FaultTools } from '../faults/model/tools.ts';
 import type { EtcdProcess } from '../supervisor/etcd/cluster-health.ts';
 import { dropLastMember, memberDataDir, type PortOptions, withNewMember } from '../supervisor/etcd/cluster-state.ts';
+import type { ClusterStore } from '../supervisor/etcd/clusters-file.ts';
 import { dropFaultNote, replaceData, writeFaultNote } from '../supervisor/etcd/fault-notes.ts';
 import { type Difference, membershipDifferences } from '../supervisor/etcd/membership-differences.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
@@ -24,7 +25,7 @@ export type MemberProcess = Pick<
 >;
 
 export interface ResizedRun extends Pick<FaultTools, 'connect'> {
-  readonly stateDir: string;
+  readonly clusters: ClusterStore;
   readonly ports: PortOptions;
   readonly ending: AbortSignal;
   /** Returns the processes of the cluster. */
@@ -90,7 +91,10 @@ export class GeneratedMembers {
       await this.#requirePermission();
       for (const process of removed) {
         await stop(process);
-        writeFaultNote(memberDataDir(this.#run.stateDir, process.spec.name), { type: 'removed', keepsData: true });
+        writeFaultNote(memberDataDir(this.#run.clusters.stateDir, process.spec.name), {
+          type: 'removed',
+          keepsData: true,
+        });
       }
       await this.#run.settle();
       differences = await this.#differences();
@@ -153,10 +157,10 @@ export class GeneratedMembers {
   }
 
   async #grow(others: readonly MemberProcess[], client: EtcdClient): Promise<void> {
-    const { stateDir, ports, ending, runWith } = this.#run;
+    const { clusters, ports, ending, runWith } = this.#run;
     const name = `${this.#cluster}${others.length + 1}`;
-    const dataDir = memberDataDir(stateDir, name);
-    const peerUrl = orThrow(await withNewMember(stateDir, this.#cluster, name, ports));
+    const dataDir = memberDataDir(clusters.stateDir, name);
+    const peerUrl = orThrow(await withNewMember(clusters, this.#cluster, name, ports));
     let mayVote = false;
     try {
       const addition = await addMember(client, peerUrl, true, ending);
@@ -225,7 +229,7 @@ export class GeneratedMembers {
   async #forget(size: number): Promise<void> {
     const last = this.#members[size];
     if (last !== undefined) await stop(last);
-    orThrow(await dropLastMember(this.#run.stateDir, this.#cluster));
+    orThrow(await dropLastMember(this.#run.clusters, this.#cluster));
     orThrow(await this.#run.runWith(size));
   }
 }

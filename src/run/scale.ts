@@ -6,11 +6,12 @@ import { callOptions } from '../faults/etcd/cluster-calls.ts';
 import { memberClients } from '../faults/etcd/member-clients.ts';
 import type { Change } from '../supervisor/commands.ts';
 import { waitForHealth } from '../supervisor/etcd/cluster-health.ts';
+import type { ClusterStore } from '../supervisor/etcd/clusters-file.ts';
 import { membersMax } from '../supervisor/formation.ts';
 import type { Scaled } from '../supervisor/plan.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import type { SourceFiles } from './files.ts';
-import { type RunOptions, stateDirOf } from './options.ts';
+import type { RunOptions } from './options.ts';
 import { portOptions } from './planned-specs.ts';
 import type { Report } from './report.ts';
 import { GeneratedMembers, type ResizedRun } from './scale-members.ts';
@@ -22,6 +23,7 @@ export interface ScaledRun {
   readonly ending: AbortSignal;
   readonly files: SourceFiles;
   readonly options: RunOptions;
+  readonly clusters: ClusterStore;
   readonly report: Report;
 }
 
@@ -85,9 +87,9 @@ function problemOf(entry: string, count: number, entries: readonly string[], run
 }
 
 function resizedRun(entry: string, run: ScaledRun): Omit<ResizedRun, 'runWith'> {
-  const { supervisor, faults, options, ending } = run;
+  const { supervisor, faults, options, clusters, ending } = run;
   return {
-    stateDir: stateDirOf(options),
+    clusters,
     ports: portOptions(options),
     ending,
     members: () => supervisor.processes.filter(({ spec }) => spec.entry === entry),

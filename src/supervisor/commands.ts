@@ -14,14 +14,17 @@ import type { ProcessSpec } from './process/spec.ts';
 import { isKeptDown } from './process/wish.ts';
 import type { ProcessSet, Refused } from './process-set.ts';
 import { steadyMs } from './ready/run-readiness.ts';
-import type { ReloadPlan } from './reload-plan.ts';
+import { planReload, type ReloadPlan } from './reload-plan.ts';
 import { Rereading, variableNotes } from './rereading.ts';
 import { rollingRestart } from './rolling-restart.ts';
 
 /** The files that say what runs. */
 export interface RunFiles {
-  /** Rereads the files. Resolves to the desired processes, or to the errors in the files. */
-  read(rereading: Rereading): Promise<Result<readonly ProcessSpec[], string>>;
+  /** Rereads the files. Resolves to the desired processes, to the errors in the files, or to why `problemOf` refuses the processes. */
+  read(
+    rereading: Rereading,
+    problemOf: (specs: readonly ProcessSpec[]) => string | null,
+  ): Promise<Result<readonly ProcessSpec[], string>>;
   /** Resolves to the specs of processes that the run has left out. Names that the files do not contain are skipped. */
   leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>>;
   /** Resolves to the specs with which these processes would start now. Unchanged specs may be omitted. */
@@ -38,6 +41,8 @@ export interface RunToChange {
   isStopping(): boolean;
   /** Keeps the run from ending while nothing runs. The returned function lifts this. */
   hold(): () => void;
+  /** Returns why a user's request must not start or restart these processes, or null. */
+  restartProblem(processes: readonly SupervisedProcess[]): string | null;
   /** Stops all processes. Resolves when they have exited. */
   stopAll(): Promise<unknown>;
   /** Called after the processes have been replaced. */
@@ -107,6 +112,9 @@ export class Commands {
       return err(
         `${leaving.spec.name} is being removed from the run: add it to the Procfile and reload, or scale its entry up`,
       );
+    const isChecked = requester === 'user' && request.command.includes('start');
+    const problem = isChecked ? this.#run.restartProblem(this.#startedBy(request, named)) : null;
+    if (problem !== null) return err(problem);
     const rereading = this.#rereading(named, warn);
     const restart: Restart = (some) =>
       requester === 'user'
@@ -134,9 +142,9 @@ export class Commands {
         await this.#run.stopAll();
         break;
       case 'restart-all':
-        return restart(processes.all.filter((process) => !process.dormant));
+        return restart(this.#startedBy(request, named));
       case 'rolling-restart': {
-        const chosen = () => (named.length === 0 ? processes.all.filter(isRunning) : named);
+        const chosen = () => this.#startedBy(request, named);
         return this.rollings.run(() => this.#rollingRestart(chosen(), restart, request.timeoutMs ?? rollingTimeoutMs));
       }
       case 'reload': {
@@ -162,6 +170,14 @@ export class Commands {
       all.map(({ spec }) => spec),
     ))
       rereading.tell(note, (text) => all.find(({ spec }) => spec.name === name)?.note(text));
+  }
+
+  /** Returns the processes that a request to start or restart means. */
+  #startedBy({ command }: ControlRequest, named: readonly SupervisedProcess[]): readonly SupervisedProcess[] {
+    const { all } = this.#run.processes;
+    if (command === 'start') return named.filter((process) => !isRunning(process));
+    if (command === 'restart-all') return all.filter((process) => !process.dormant);
+    return command === 'rolling-restart' && named.length === 0 ? all.filter(isRunning) : named;
   }
 
   /** Adds requested processes that the run had left out. */
@@ -245,6 +261,8 @@ export class Commands {
    */
   async renew(processes: readonly SupervisedProcess[], superseded: AbortSignal): Promise<Result<null, string>> {
     if (this.#run.isStopping()) return ok(null);
+    const problem = this.#run.restartProblem(processes);
+    if (problem !== null) return err(problem);
     const hasOthers = ({ spec }: SupervisedProcess) =>
       processes.some(
         (process) =>
@@ -335,7 +353,16 @@ export class Commands {
     return this.#inTurn(async () => {
       const { files, processes } = this.#run;
       const rereading = this.#rereading([], warn);
-      const specs = await files.read(rereading);
+      const specs = await files.read(rereading, (fresh) => {
+        const { all } = processes;
+        const { restart } = planReload(
+          all.map(({ spec }) => spec),
+          fresh,
+        );
+        return this.#run.restartProblem(
+          all.filter((process) => restart.includes(process.spec.name) && isRunning(process)),
+        );
+      });
       if (!specs.ok) return specs;
       const before = processes.all.map(({ spec }) => spec);
       const applied = (plan: ReloadPlan) => {

@@ -1,8 +1,11 @@
 /** Small files that other processes may remove at any moment. A missing file reads as empty, and removing it is not an error. */
-import { readdirSync, unlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, readdirSync, renameSync, statSync, unlinkSync, writeFileSync } from 'node:fs';
 import { readBytes } from '../base/files/text-file.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { tryOr } from '../base/try-or.ts';
+
+/** Cleaners of temporary folders delete files by their age; that of macOS after three days. */
+const renewalMs = 24 * 60 * 60_000;
 
 /** Returns the text of the file, or an empty string if it is missing or cannot be read. */
 export function readIfThere(file: string): string {
@@ -31,4 +34,22 @@ export function createIfMissing(file: string, text: string, mode = 0o666): boole
     if (errnoCode(error) === 'EEXIST') return false;
     throw error;
   }
+}
+
+/**
+ * Makes the file have this text and mode, whatever the umask, and keeps the file too young for a cleaner. Readers never
+ * see a part of the text. Returns whether it has written the file. Throws the error of the system.
+ */
+export function keepFile(file: string, text: string, mode: number): boolean {
+  const writtenMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  if (Date.now() - writtenMs < renewalMs && readIfThere(file) === text) return false;
+  const unfinished = `${file}.${process.pid}.new`;
+  try {
+    writeFileSync(unfinished, text, { mode });
+    chmodSync(unfinished, mode);
+    renameSync(unfinished, file);
+  } finally {
+    removeIfThere(unfinished);
+  }
+  return true;
 }

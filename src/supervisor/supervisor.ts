@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
-import { type Change, Commands, type Requester, type RunFiles, type Warn } from './commands.ts';
+import { type Change, Commands, type Requester, type RunFiles, type RunToChange, type Warn } from './commands.ts';
 import { ClientShims } from './containers/client-shims.ts';
 import type { ContainerRequest } from './containers/owned-containers.ts';
 import type { ControlRequest } from './control/protocol.ts';
@@ -12,6 +12,7 @@ import type { LogChannel } from './output/log-mux.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { Guard } from './process/guard.ts';
 import { noGroup } from './process/in-process-group.ts';
+import type { ProcessEvents } from './process/instance.ts';
 import type { Exit, Signal } from './process/machine.ts';
 import { PipePool } from './process/pipes.ts';
 import { SupervisedProcess } from './process/process.ts';
@@ -58,6 +59,10 @@ const slowAfterMs = 2_000;
 /** The interval of a timer that only keeps Node from exiting while a run has no process. */
 const keepAliveMs = 1 << 30;
 
+export interface RunFolders extends Required<Pick<ProcessEvents, 'startProblem' | 'currentPath'>> {
+  restartProblem: RunToChange['restartProblem'];
+}
+
 /** Receives each event of the processes at once. */
 export interface RunWatcher {
   started(spec: ProcessSpec, pid: number): void;
@@ -68,6 +73,8 @@ export interface RunWatcher {
   mayStart?(): boolean;
   /** A client's request about a container is held until this resolves. False drops it. Must not reject. */
   admitsRequest?(process: SupervisedProcess, request: ContainerRequest): Promise<boolean>;
+  /** Knows what has happened to the folders of the run. Without it, every process may start, and no folder moves. */
+  readonly folders?: RunFolders;
   /**
    * All processes are about to be stopped. They get their signal when the promise resolves, or at once if it is null.
    */
@@ -127,6 +134,7 @@ export class Supervisor {
       files,
       isStopping: () => this.#stopping || this.#isOver,
       hold: () => this.hold(),
+      restartProblem: (processes) => watcher.folders?.restartProblem(processes) ?? null,
       stopAll: () => {
         this.#wasOrdered = true;
         this.stopAll(stopSignal);
@@ -187,6 +195,8 @@ export class Supervisor {
       this.#pipes,
       this.#shims,
       {
+        startProblem: (next) => this.#watcher.folders?.startProblem(next) ?? null,
+        currentPath: (path) => this.#watcher.folders?.currentPath(path) ?? path,
         onStarting: () => this.instanceVariables(created.spec),
         onStarted: (groupId, outputs) => {
           if (groupId !== noGroup) this.#guard.groupStarted(groupId, outputs);

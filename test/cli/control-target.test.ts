@@ -11,7 +11,7 @@ import { defaultOptions } from '../../src/run/options.ts';
 import { testFlagsEnv } from '../../src/run/sharing/test-flags.ts';
 import { runVariable } from '../../src/run/variables.ts';
 import { noteOrigin } from '../../src/supervisor/control/origin.ts';
-import type { Source } from '../../src/supervisor/control/path.ts';
+import { type Source, socketPath } from '../../src/supervisor/control/path.ts';
 import { parsed } from './command-line.ts';
 
 const before = process.env[runVariable];
@@ -92,7 +92,7 @@ describe('a command inside `test -f P --members 3`', () => {
 
   it('with -f P means the run of P once the script has started it', async () => {
     mkdirSync(join(folder, 'clusterctl'), { mode: 0o700 });
-    noteOrigin(join(folder, 'clusterctl'), procfile('P'), []);
+    noteOrigin({ source: procfile('P'), folders: [], socket: socketPath(join(folder, 'clusterctl'), procfile('P')) });
     expect(await meant('.goreman', '', 'status', '-f', 'P')).toEqual([procfile('P')]);
   });
 });

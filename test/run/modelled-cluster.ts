@@ -12,7 +12,7 @@ import { type MemberEndpoint, plainEndpoint } from '../../src/etcd/member-endpoi
 import { finishChanges } from '../../src/faults/etcd/unfinished-changes.ts';
 import type { FaultTools } from '../../src/faults/model/tools.ts';
 import { GeneratedMembers, type MemberProcess } from '../../src/run/scale-members.ts';
-import { readClusters, writeClusters } from '../../src/supervisor/etcd/clusters-file.ts';
+import { ClusterStore, readClusters } from '../../src/supervisor/etcd/clusters-file.ts';
 import { hasToBeReplaced, hasToJoin, joiningEnvOf } from '../../src/supervisor/etcd/fault-notes.ts';
 import { clusterHintOf, peerUrl } from '../../src/supervisor/etcd/members.ts';
 import { stepsOf } from '../faults/kinds/steps-of.ts';
@@ -52,7 +52,7 @@ export class ModelledCluster {
       clientPort: 2 * at + 1,
       peerPort: 2 * at + 2,
     }));
-    writeClusters(stateDir, { etcd: { token: 't', members, peers: { route: 'direct', scheme: 'http' } } });
+    new ClusterStore(stateDir).save('etcd', { token: 't', members, peers: { route: 'direct', scheme: 'http' } });
     for (const { name, url } of this.saved) this.join(name, this.add(url, false));
   }
 
@@ -133,7 +133,7 @@ export class ModelledRun {
   async scale(size: number): Promise<Result<null, string>> {
     await this.settle();
     return new GeneratedMembers('etcd', {
-      stateDir: this.cluster.stateDir,
+      clusters: new ClusterStore(this.cluster.stateDir),
       ports: { first: null, start: 5_000, known: null },
       ending: this.#never,
       members: () => this.#names.map((name) => this.#process(name)),

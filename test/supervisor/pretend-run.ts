@@ -50,6 +50,7 @@ export class PretendRun {
       files: { read, current: read, leftOut: async () => ok([]), applied() {} },
       isStopping: () => false,
       hold: () => () => {},
+      restartProblem: () => null,
       stopAll: async () => this.set.stop(this.set.all),
       changed: () => this.#changed(),
     });

@@ -22,7 +22,8 @@ export class LateBundles {
     const script = new CachedScript(bundle, name);
     const module = { exports: {} };
     script.run()(module.exports, this.#require, module, bundle, this.#folder);
-    this.#loaded.set(name, { script, module });
+    // An installer may not have written the file's text yet.
+    if (Object.keys(module.exports).length > 0) this.#loaded.set(name, { script, module });
     return module.exports;
   }
 

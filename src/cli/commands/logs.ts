@@ -3,6 +3,7 @@
 import { accessSync, constants } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { formerHistory } from '../../run/former-history.ts';
 import { stateHomeOf } from '../../supervisor/control/origin.ts';
 import { controlFolder, type Source } from '../../supervisor/control/path.ts';
 import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
@@ -131,7 +132,8 @@ async function folderHere(flags: OwnValues): Promise<Result<HistoryFolder, strin
   const [last] = pastSourcesHere(flags)
     .flatMap((source) => {
       const folder = historyFolder(source, { XDG_STATE_HOME: stateHomeOf(source), ...process.env }, controlFolder);
-      return folder.ok && historyNames(folder.value).length > 0 ? [{ folder: folder.value, source }] : [];
+      const found = folder.ok && historyNames(folder.value).length > 0 ? folder.value : formerHistory(source);
+      return found === null ? [] : [{ folder: found, source }];
     })
     .sort((a, b) => lastWriteMs(b.folder) - lastWriteMs(a.folder));
   if (last !== undefined) return ok({ ...last, run: null });

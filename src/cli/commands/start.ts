@@ -4,6 +4,7 @@ import { qualifier } from '../../base/qualifier.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { sourceOf } from '../../run/options.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
+import { awaitRenewals } from '../../supervisor/control/living-runs.ts';
 import { defineCommand } from '../command.ts';
 import { misused } from '../complain.ts';
 import type { ControlTarget } from '../control-target.ts';
@@ -59,6 +60,7 @@ export const command = defineCommand({
     if (flags.endpoints !== null && flags.procfile === null && choosesEntries)
       return misused('with --endpoints, no Procfile is read by default: add -f Procfile to start its entries');
     const task = detachedTask(flags.deadline);
+    if (task === null) await awaitRenewals();
     if (task === null && members === null && typed.has('etcd-flags'))
       warn(
         qualifier(

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { plainText } from '../../base/plain-text.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
 import { alarmWarnings, removedMembers } from '../../supervisor/observe/cluster-progress.ts';
@@ -27,6 +28,7 @@ import { printResult, wantsJson } from '../output.ts';
 import { reachFlags, remoteFlagProblem } from '../remote-flags.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
+import { warn } from '../warn.ts';
 
 /** Rates and lag need two samples from each member, this far apart. */
 const watchedMs = 600;
@@ -55,6 +57,7 @@ async function showProcesses(flags: OwnValues): Promise<number> {
   // An older supervisor does not know this request.
   const reply = await askSupervisor(target.value.address, { command: 'ports' });
   const { status } = reply?.ok === true ? reply : target.value;
+  warnOfLostFolder(status);
   const sections = [serviceTable(status), undeclaredLines(status.undeclared ?? [])];
   const outside = sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines.map(plainText)]));
   return printResult(flags, status, [...statusTable(status.processes), ...faultLines(status), ...outside]);
@@ -64,12 +67,17 @@ async function showCluster(flags: OwnValues): Promise<number> {
   const run = await observedCluster(flags, () => sleep(watchedMs));
   if (!run.ok) return run.error;
   const { status, observation } = run.value;
+  warnOfLostFolder(status);
   if (!wantsJson(flags) && !observation.processes.some(isMember)) return failed(noCluster);
   const { events: _, messages: __, ...facts } = observation;
   const { version, pid, source } = status;
   const parts = [etcdLines(observation), declaredLines(observation)].filter((part) => part.length > 0);
   const lines = parts.flatMap((part, at) => (at === 0 ? part : ['', ...part]));
   return printResult(flags, { version, pid, source, ...facts }, lines.map(plainText));
+}
+
+function warnOfLostFolder({ lostFolder }: Pick<RunStatus, 'lostFolder'>): void {
+  if (lostFolder !== undefined) warn(qualifier('lost-folder', lostFolder));
 }
 
 export function faultLines({ faults }: RunStatus): string[] {

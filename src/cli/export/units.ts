@@ -8,10 +8,11 @@ import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { installedFolders } from '../../run/bundled-folders.ts';
 import { generatedEnv } from '../../run/certificates.ts';
 import { etcdFolder } from '../../run/etcd-choice.ts';
-import { type RunOptions, stateDirOf } from '../../run/options.ts';
+import type { RunOptions } from '../../run/options.ts';
 import { clustersOf, portOptions } from '../../run/planned-specs.ts';
 import { endpointOf } from '../../run/process-endpoint.ts';
 import { processSettings, settingsEnv } from '../../run/process-settings.ts';
+import { StateFolder } from '../../run/state-folder.ts';
 import { portVariables } from '../../run/variables.ts';
 import { portsOf } from '../../supervisor/config/ports.ts';
 import { type Config, dependenciesOf, restartPolicy } from '../../supervisor/config/settings.ts';
@@ -91,9 +92,9 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
   const mentionsEtcd = (spec: Spec) => /\betcd(?:ctl|utl)?\b/.test(spec.command);
   const etcd = specs.some(mentionsEtcd) ? etcdFolder(options) : ok(null);
   if (!etcd.ok) return etcd;
-  const stateDir = stateDirOf(options);
+  const { path: stateDir, clusters: store } = new StateFolder(options);
   // This starts nothing, so the cluster may be running.
-  const clusters = await clustersOf(specs, stateDir, [], { route: 'direct', tls: false }, portOptions(options));
+  const clusters = await clustersOf(specs, store, [], { route: 'direct', tls: false }, portOptions(options));
   if (!clusters.ok) return clusters;
   for (const [name, { peers }] of clusters.value) {
     if (peers.route === 'fabric') {

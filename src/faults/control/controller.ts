@@ -123,8 +123,10 @@ export class FaultController {
         return this.#healer.heal(command.ids);
       case 'resume':
         return this.#healer.resume(command.target);
-      default:
-        return this.#injector.inject(command);
+      default: {
+        const prepared = this.#options.prepareInjection?.() ?? success;
+        return prepared.ok ? this.#injector.inject(command) : prepared;
+      }
     }
   }
 

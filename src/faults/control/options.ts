@@ -14,6 +14,8 @@ export interface FaultOptions extends FaultTools {
   readonly procedures: Pick<Procedures, 'begin' | 'end' | 'close'>;
   /** Adapts a plan to the fault commands of a remote cluster. Absent if the run has none. */
   adopt?(plan: FaultPlan): Result<FaultPlan, string>;
+  /** Called before each injection, which it can refuse. */
+  prepareInjection?(): Result<void, string>;
   readonly standIns?: StandIns;
   readonly outsideServers?: OutsideServers;
   /** Resolves to what the containers of a process lose if it exits now. */

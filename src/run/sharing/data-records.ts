@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { stateHomeOf } from '../../supervisor/control/origin.ts';
-import { controlFolder, realPath } from '../../supervisor/control/path.ts';
+import { controlFolder, procfileIdentity, realPath } from '../../supervisor/control/path.ts';
 import { knownClustersFolder } from '../../supervisor/etcd/known-clusters.ts';
 import { listedFolders } from '../../supervisor/folder-list.ts';
 import { historyFolder, historyNames } from '../../supervisor/history/files.ts';
@@ -21,7 +21,7 @@ export class DataRecords {
 
   /** `procfile` is null for a run without one. */
   constructor(procfile: string | null) {
-    this.#procfile = procfile === null ? null : realPath(procfile);
+    this.#procfile = procfile === null ? null : procfileIdentity(procfile);
   }
 
   /** Returns who has written the existing data in a folder that the process `name` is about to use. */
@@ -49,14 +49,18 @@ export class DataRecords {
   /** Releases up to 0.8.0 record no folder, and no release can for a script that is not declared as an etcd. */
   #hasRunUnrecorded(name: string, environment: EnvironmentVariables): boolean {
     if (this.#procfile === null || completeNames(this.#procfile, environment).includes(name)) return false;
-    const history = historyFolder({ type: 'procfile', file: this.#procfile }, environment, controlFolder);
-    return history.ok && historyNames(history.value).length > 0;
+    // Releases up to 0.10.0 knew a linked Procfile by the link's target.
+    return [this.#procfile, realPath(this.#procfile)].some((file) => {
+      const history = historyFolder({ type: 'procfile', file }, environment, controlFolder);
+      return history.ok && historyNames(history.value).length > 0 && !completeNames(file, environment).includes(name);
+    });
   }
 
   /** The last `start` may have had another XDG_STATE_HOME than a test runner passes on. */
   #environments(): readonly EnvironmentVariables[] {
-    const home = this.#procfile === null ? undefined : stateHomeOf({ type: 'procfile', file: this.#procfile });
-    return home === undefined ? [process.env] : [process.env, { XDG_STATE_HOME: home }];
+    const files = this.#procfile === null ? [] : [this.#procfile, realPath(this.#procfile)];
+    const homes = new Set(files.flatMap((file) => stateHomeOf({ type: 'procfile', file }) ?? []));
+    return [process.env, ...[...homes].map((home) => ({ XDG_STATE_HOME: home }))];
   }
 }
 

@@ -1,10 +1,14 @@
-/** Finds the runs of `clusterctl start` that this user has, and asks what they use. Without one, this only reads a folder. */
+/** Finds the runs of `clusterctl start` that this user has, and asks what they use. Without such a run, this only reads folders. */
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { system } from '../../base/system/system.ts';
 import { askSupervisor, mayListen } from '../../supervisor/control/client.ts';
+import { awaitRenewals } from '../../supervisor/control/living-runs.ts';
 import { type Origin, readOrigins } from '../../supervisor/control/origin.ts';
-import { realPath, searchedFolders, socketPath, sourceText } from '../../supervisor/control/path.ts';
-import type { Holdings } from '../../supervisor/control/protocol.ts';
+import { procfileIdentity, realPath, searchedFolders, socketPath, sourceText } from '../../supervisor/control/path.ts';
+import type { FolderMove, Holdings } from '../../supervisor/control/protocol.ts';
 import { isAlive } from '../../supervisor/process/alive.ts';
+import { procfilesIn } from '../read-procfile.ts';
 
 /** How long a `start` may take to respond. It lists containers or sockets first. */
 const responseTimeoutMs = 20_000;
@@ -18,29 +22,56 @@ export interface DevelopmentRun {
   readonly isOfProject: boolean;
   /** `silent`: it is suspended, or does not respond. `outdated`: its release does not know the request. */
   readonly holdings: readonly Holdings[] | 'silent' | 'outdated';
+  /** Present if its folder has moved. The engine still reports the old paths of its mounts. */
+  readonly moved?: FolderMove;
 }
 
 /** `procfile` is that of the test, or null. Never rejects. */
 export async function askDevelopment(procfile: string | null): Promise<readonly DevelopmentRun[]> {
-  const origins = readOrigins().filter(({ pid }) => isAlive(pid));
-  return (await Promise.all(origins.map((origin) => ask(origin, procfile)))).flat();
+  const hidden = await awaitRenewals();
+  const noted = readOrigins().filter(({ pid }) => isAlive(pid) && !hidden.some((run) => run.pid === pid));
+  const origins = [...noted, ...(await unnotedRuns(procfile, [...noted, ...hidden]))];
+  const asked = await Promise.all(origins.map((origin) => ask(origin, procfile)));
+  return [
+    ...asked.flat(),
+    ...hidden.map((origin) => ({ ...relationOf(origin, procfile), holdings: 'silent' as const })),
+  ];
 }
 
-async function ask({ source, pid, folders }: Origin, procfile: string | null): Promise<readonly DevelopmentRun[]> {
-  const hasProcfile = procfile !== null && sourceText(source) === realPath(procfile);
-  const isOfProject = hasProcfile || folders.map(realPath).includes(realPath(process.cwd()));
+/** Releases up to 0.10.0 do not renew a note that a cleaner has deleted. Resolves to such runs of the project's Procfiles. */
+async function unnotedRuns(procfile: string | null, known: readonly Origin[]): Promise<readonly Origin[]> {
+  const files = procfile === null ? procfilesIn('.') : [procfile, ...procfilesIn(dirname(procfile))];
+  const sources = [...new Set(files.map(realPath))].map((file) => ({ type: 'procfile', file }) as const);
+  const runs = searchedFolders().flatMap((folder) =>
+    sources.map(async (source): Promise<readonly Origin[]> => {
+      const socket = socketPath(folder, source);
+      if (known.some((origin) => origin.socket === socket) || !existsSync(socket)) return [];
+      const reply = await askSupervisor(socket, { command: 'status', names: [] });
+      return reply?.ok ? [{ source, socket, pid: reply.status.pid, folders: ['.'] }] : [];
+    }),
+  );
+  return (await Promise.all(runs)).flat();
+}
 
+async function ask(origin: Origin, procfile: string | null): Promise<readonly DevelopmentRun[]> {
+  const { socket, pid } = origin;
   // The note of an ended run may have the pid of another process.
-  for (const socket of searchedFolders().map((folder) => socketPath(folder, source))) {
-    if (!(await mayListen(socket))) continue;
-    const isSuspended = system.status(pid)?.isSuspended === true;
-    const reply = isSuspended ? null : await askSupervisor(socket, { command: 'holdings' }, responseTimeoutMs);
-    if (reply === null && !(await mayListen(socket))) continue; // it has ended meanwhile
-    const isOutdated = reply?.ok === false && reply.code === 'unknown-command';
-    const holdings = (reply?.ok ? reply.holdings : undefined) ?? (isOutdated ? 'outdated' : 'silent');
-    return [{ pid, socket, hasProcfile, isOfProject, holdings }];
-  }
-  return [];
+  if (!(await mayListen(socket))) return [];
+  const isSuspended = system.status(pid)?.isSuspended === true;
+  const reply = isSuspended ? null : await askSupervisor(socket, { command: 'holdings' }, responseTimeoutMs);
+  if (reply === null && !(await mayListen(socket))) return []; // the run has ended meanwhile
+  const isOutdated = reply?.ok === false && reply.code === 'unknown-command';
+  const holdings = (reply?.ok ? reply.holdings : undefined) ?? (isOutdated ? 'outdated' : 'silent');
+  const moved = reply?.ok ? reply.status?.moved : undefined;
+  return [{ ...relationOf(origin, procfile), holdings, ...(moved && { moved }) }];
+}
+
+function relationOf(
+  { source, pid, folders, socket }: Origin,
+  procfile: string | null,
+): Omit<DevelopmentRun, 'holdings'> {
+  const hasProcfile = procfile !== null && sourceText(source) === procfileIdentity(procfile);
+  return { pid, socket, hasProcfile, isOfProject: hasProcfile || folders.map(realPath).includes(realPath('.')) };
 }
 
 /** Resolves to the ports on which each process of the run listens, with its entry. Empty if the run does not respond. */

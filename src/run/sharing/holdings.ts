@@ -1,25 +1,30 @@
 /** Describes what the processes of a run use. A test asks each running `start` for this (development.ts). */
 import { createHash } from 'node:crypto';
+import { movedPath } from '../../base/paths.ts';
 import type { DockerEngine } from '../../supervisor/containers/docker-engine.ts';
 import { realPath } from '../../supervisor/control/path.ts';
-import type { Holdings } from '../../supervisor/control/protocol.ts';
+import type { FolderMove, Holdings } from '../../supervisor/control/protocol.ts';
 import { expanded } from '../../supervisor/etcd/endpoint.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 
 /** Never rejects. If an engine does not respond, the reply has the ids that are known without it. */
-export async function holdingsOf(processes: readonly SupervisedProcess[]): Promise<readonly Holdings[]> {
+export async function holdingsOf(
+  processes: readonly SupervisedProcess[],
+  move: FolderMove | undefined,
+): Promise<readonly Holdings[]> {
   const listings = new Map<string, ReturnType<DockerEngine['list']>>();
   const describe = async ({ spec, isDown, containers: { engine, started } }: SupervisedProcess): Promise<Holdings> => {
     if (engine !== null && !listings.has(engine.socket)) listings.set(engine.socket, engine.list());
     const listing = await listings.get(engine?.socket ?? '');
     const containers = started.among(listing?.ok ? listing.value : []);
+    const cwd = movedPath(spec.cwd, move);
     return {
       name: spec.name,
       entry: spec.entry,
-      cwd: realPath(spec.cwd),
+      cwd: realPath(cwd),
       commandDigest: commandDigestOf(spec),
-      stopDigest: isDown ? null : stopDigestOf(spec),
+      stopDigest: isDown ? null : stopDigestOf({ ...spec, cwd }),
       containers: listing?.ok ? containers.map(({ id }) => id) : started.ids,
       published: containers.flatMap(({ ports }) => ports),
     };

@@ -4,15 +4,16 @@
  */
 import { parseObject } from '../../base/json-check.ts';
 import { testFlagsVariable, testOf } from '../../supervisor/control/origin.ts';
-import { realPath, type Source } from '../../supervisor/control/path.ts';
+import { procfileIdentity, realPath, type Source } from '../../supervisor/control/path.ts';
 import { procfileOf, type RunOptions } from '../options.ts';
 
 /** Returns the variable that describes a test to its commands. The pid tells apart two tests with equal flags. */
 export function testFlagsEnv(options: RunOptions): Readonly<Record<string, string>> {
   const hasProcfile = options.members === null && (options.remote === null || options.procfile !== null);
   const procfile = hasProcfile ? realPath(procfileOf(options)) : null;
+  const identity = hasProcfile ? procfileIdentity(procfileOf(options)) : null;
   const members = options.members ?? options.procfileCluster?.members ?? null;
-  return { [testFlagsVariable]: JSON.stringify({ pid: process.pid, procfile, members }) };
+  return { [testFlagsVariable]: JSON.stringify({ pid: process.pid, procfile, identity, members }) };
 }
 
 /**
@@ -25,8 +26,11 @@ export function repeatsTestFlags(command: RunOptions, named: Source, stateDir: s
   if (test === null || command.number !== null) return false;
   if (command.stateDir !== null && realPath(command.stateDir) !== realPath(stateDir)) return false;
 
-  const isRepeated =
-    command.members === null ? realPath(procfileOf(command)) === test['procfile'] : command.members === test['members'];
+  // Releases up to 0.10.0 write and read only `procfile`, the real path.
+  const file = procfileOf(command);
+  const hasProcfile =
+    'identity' in test ? procfileIdentity(file) === test['identity'] : realPath(file) === test['procfile'];
+  const isRepeated = command.members === null ? hasProcfile : command.members === test['members'];
   const isStartedByScript = testOf(named) === description;
   return isRepeated && !isStartedByScript;
 }

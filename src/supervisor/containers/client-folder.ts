@@ -1,7 +1,8 @@
 /** The folder in which the shims of one process meet the supervisor. shim-script.ts has the other side. */
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { tryOr } from '../../base/try-or.ts';
+import { makePrivateFolder } from '../control/path.ts';
 import { isAlive } from '../process/alive.ts';
 import { namesIn, readIfThere } from '../small-files.ts';
 import { writeBuildxStore } from './buildx-store.ts';
@@ -26,10 +27,15 @@ export class ClientFolder {
   /** Creates the folder, or removes all but the socket. Returns false if that fails. */
   reset(): boolean {
     return tryOr(() => {
-      if (mkdirSync(this.path, { recursive: true }) === undefined)
-        for (const name of namesIn(this.path)) if (name !== clientFiles.socket) this.#remove(name);
+      if (!this.create()) return false;
+      for (const name of namesIn(this.path)) if (name !== clientFiles.socket) this.#remove(name);
       return true;
     }, false);
+  }
+
+  /** Creates the folder if it is missing, as after a cleaner. Returns false unless the folder is private: its sockets give control of the engine. */
+  create(): boolean {
+    return makePrivateFolder(dirname(this.path)).ok && makePrivateFolder(this.path).ok;
   }
 
   /** Responds to the new announcements. A client goes direct if `accepts` refuses it, or its files cannot be written. */

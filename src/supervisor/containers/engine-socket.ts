@@ -1,4 +1,5 @@
 /** A unix socket that passes the connections of Docker's client to the engine unchanged, and reports their requests. */
+import { existsSync } from 'node:fs';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import { Transform } from 'node:stream';
 import { type EngineRequest, RequestReader } from './request-reader.ts';
@@ -20,16 +21,31 @@ export interface RequestListener {
 }
 
 export class EngineSocket {
-  readonly #server: Server;
+  readonly #path: string;
+  #server: Server;
   readonly #sockets = new Set<Socket>();
   readonly #listener: RequestListener;
 
   /** Listens at once. If that fails, `path` does not exist, and the shim lets the client connect directly. */
   constructor(path: string, listener: RequestListener) {
     this.#listener = listener;
-    this.#server = createServer({ allowHalfOpen: true }, (client) => this.#serve(client));
-    this.#server.on('error', () => {}).listen(path);
-    this.#server.unref();
+    this.#path = path;
+    this.#server = this.#listen();
+  }
+
+  /** Listens again if the socket has been deleted. Open connections stay. */
+  renew(): void {
+    if (existsSync(this.#path)) return;
+    this.#server.close();
+    this.#server = this.#listen();
+  }
+
+  #listen(): Server {
+    const server = createServer({ allowHalfOpen: true }, (client) => this.#serve(client));
+    return server
+      .on('error', () => {})
+      .listen(this.#path)
+      .unref();
   }
 
   close(): void {

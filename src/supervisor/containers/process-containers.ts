@@ -88,6 +88,7 @@ export class ProcessContainers {
     this.#shim = isObserved ? this.#shims.for(this.#tag, path) : null;
     if (this.#shim === null) return env;
     const { programs, folder } = this.#shim;
+    this.#socket?.renew();
     this.#socket ??= new EngineSocket(folder.socket, {
       upstream: () => this.#connect()?.engine.socket ?? null,
       onRequest: async (exchange) => {
@@ -106,6 +107,11 @@ export class ProcessContainers {
       },
     });
     return { ...env, PATH: programs + delimiter + path, [clientFolderVariable]: folder.path };
+  }
+
+  /** Call this regularly. Without its socket, which a cleaner may delete, a client of the running instance would go unobserved. */
+  renewSockets(): void {
+    if (this.#shim?.folder.create() === true) this.#socket?.renew();
   }
 
   /** Call this when the instance is over. Resolves when the next one may start. */

@@ -1,6 +1,7 @@
 /** One control connection of a supervisor. Its requests are handled sequentially. */
 import type { Socket } from 'node:net';
 import type { Result } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
 import type { RunEvent } from '../observe/model.ts';
 import type { TerminalViewer } from '../process/leader.ts';
 import { type DashboardBackend, DashboardStream } from './dashboard-stream.ts';
@@ -155,10 +156,19 @@ export class ControlConnection {
       return;
     }
     const request = parseRequest(text);
-    const reply: ControlReply = request.ok ? await this.#handler.answer(request.value) : request;
+    const reply: ControlReply = request.ok ? await this.#answer(request.value) : request;
     this.#send(reply);
     if (request.ok && reply.ok) this.#follow(request.value);
     if (this.#hasLeft && (this.#isClosing || this.#onInput !== null)) this.#socket.end();
+  }
+
+  /** A request that throws fails alone: the run goes on. */
+  async #answer(request: AnyRequest): Promise<ControlReply> {
+    try {
+      return await this.#handler.answer(request);
+    } catch (error) {
+      return { ok: false, error: messageOf(error) };
+    }
   }
 
   #greet(token: string, hello: string): void {

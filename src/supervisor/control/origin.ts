@@ -1,17 +1,29 @@
 /**
- * Remembers from which folder a run was started, in a note beside its socket, so that commands there find it whatever it runs. The note
+ * Remembers from which folder a run was started, in a note beside its socket, so that commands there find the run whatever it runs. The note
  * outlives the run, as its log history does.
  */
-import { writeFileSync } from 'node:fs';
-import { parseObject } from '../../base/json-check.ts';
-import { readIfThere } from '../small-files.ts';
-import { filesIn, publishControlFolder, type Source, searchedFolders, socketPath } from './path.ts';
+import { existsSync, symlinkSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { type JsonObject, parseObject } from '../../base/json-check.ts';
+import { isAlive } from '../process/alive.ts';
+import { keepFile, readIfThere, removeIfThere } from '../small-files.ts';
+import {
+  filesIn,
+  formerSource,
+  publishControlFolder,
+  type Source,
+  searchedFolders,
+  socketPath,
+  sourceText,
+  withPath,
+} from './path.ts';
 
-/** A run that was started from a folder. It may have ended, and its source may be run by another process since. */
+/** A run that was started from a folder. The run may have ended, and another process may run its source since. */
 export interface Origin {
   readonly source: Source;
   readonly pid: number;
   readonly folders: readonly string[];
+  readonly socket: string;
 }
 
 /** Describes the test that a program runs in. */
@@ -19,48 +31,102 @@ export const testFlagsVariable = 'CLUSTERCTL_RUN_FLAGS';
 
 const extension = '.from';
 
-/** Notes that this process runs the source, and was started from these folders. Throws the error of the system. */
-export function noteOrigin(controlFolder: string, source: Source, folders: readonly string[]): void {
+/** Notes that this process runs the source, and was started from these folders. Call this regularly. Throws the error of the system. */
+export function noteOrigin({ source, folders, socket }: Omit<Origin, 'pid'>): void {
+  const alias = formerSource(source) === null ? null : aliasOf(source);
   const note = {
-    ...source,
+    ...(alias === null ? source : { ...alias, link: sourceText(source) }),
     pid: process.pid,
     folders,
     stateHome: process.env['XDG_STATE_HOME'],
     test: process.env[testFlagsVariable],
   };
-  writeFileSync(noteFile(controlFolder, source), JSON.stringify(note), { mode: 0o600 });
-  publishControlFolder(controlFolder);
+  if (keepFile(noteBeside(socket), JSON.stringify(note), 0o600)) publishControlFolder(dirname(socket));
+  const link = alias && socketPath(dirname(socket), alias);
+  if (link !== null && !existsSync(link)) symlinkSync(basename(socket), link);
+}
+
+/**
+ * Releases up to 0.10.0 compute the socket from the `file` of a note, and follow every link. Their tests would miss
+ * the run of a linked Procfile, and could stop it. So its note names a file that does not exist, and the socket of
+ * that file is a link to the real socket.
+ */
+function aliasOf(source: Source): Source {
+  return withPath(source, (path) => `${path} (link)`);
+}
+
+/** Call this when the run leaves its socket. */
+export function removeAlias({ source, socket }: Pick<Origin, 'source' | 'socket'>): void {
+  if (source.type === 'procfile') removeIfThere(socketPath(dirname(socket), aliasOf(source)));
+}
+
+export function removeOrigin(socket: string): void {
+  removeIfThere(noteBeside(socket));
 }
 
 /** Returns the last run of each source. */
 export function readOrigins(): Origin[] {
   const notes = searchedFolders().flatMap((folder) => filesIn(folder, extension));
-  return notes.flatMap((note): Origin[] => {
-    const { type, file, stateDir, number, pid, folders } = parseObject(readIfThere(note)) ?? {};
-    if (!Array.isArray(folders) || typeof pid !== 'number') return [];
-    const run = { pid, folders: folders.filter((one) => typeof one === 'string') };
-    if (type === 'procfile' && typeof file === 'string') return [{ source: { type, file }, ...run }];
-    if (type === 'cluster' && typeof stateDir === 'string') return [{ source: { type, stateDir }, ...run }];
-    return type === 'number' && typeof number === 'number' ? [{ source: { type, number }, ...run }] : [];
+  return notes.flatMap((note) => originAt(`${note.slice(0, -extension.length)}.sock`) ?? []);
+}
+
+/** Returns the last run that `start` has begun at this socket, or null. */
+export function originAt(socket: string): Origin | null {
+  return parseOrigin({ ...parseObject(readIfThere(noteBeside(socket))), socket });
+}
+
+export function parseOrigin(note: JsonObject): Origin | null {
+  const { type, link, file, stateDir, number, pid, folders, socket } = note;
+  if (!Array.isArray(folders) || typeof pid !== 'number' || typeof socket !== 'string') return null;
+  const run = { pid, socket, folders: folders.filter((folder) => typeof folder === 'string') };
+  const procfile = link ?? file;
+  if (type === 'procfile' && typeof procfile === 'string') return { source: { type, file: procfile }, ...run };
+  if (type === 'cluster' && typeof stateDir === 'string') return { source: { type, stateDir }, ...run };
+  return type === 'number' && typeof number === 'number' ? { source: { type, number }, ...run } : null;
+}
+
+/**
+ * Returns the paths at which the supervisor of a source may listen. A release up to 0.10.0 runs a linked Procfile at
+ * the socket of the link's target, so the note there tells whose run that is.
+ */
+export function socketsOf(source: Source): string[] {
+  const former = formerSource(source);
+  return searchedFolders().flatMap((folder) => {
+    const own = socketPath(folder, source);
+    const ofFormer = former && originAt(socketPath(folder, former));
+    return [
+      ...(foreignRunAt(own, source) === null ? [own] : []),
+      ...(ofFormer !== null && isOf(ofFormer, source) ? [ofFormer.socket] : []),
+    ];
   });
 }
 
-/** Returns the XDG_STATE_HOME of the source's last run, if it had one. Its log history is there. */
+/** Returns the living run of another checkout that has the socket of this source, or null. See `socketsOf`. */
+export function foreignRunAt(socket: string, source: Source): Origin | null {
+  const origin = source.type === 'procfile' ? originAt(socket) : null;
+  return origin !== null && !isOf(origin, source) && isAlive(origin.pid) ? origin : null;
+}
+
+function isOf(origin: Origin, source: Source): boolean {
+  return sourceText(origin.source) === sourceText(source);
+}
+
+/** Returns the XDG_STATE_HOME of the source's last run, if that run had the variable. Its log history is there. */
 export function stateHomeOf(source: Source): string | undefined {
   return notedText(source, 'stateHome');
 }
 
-/** Returns the description of the test whose script has started the source's last run, if one has. */
+/** Returns the description of the test whose script has started the source's last run, if a test has. */
 export function testOf(source: Source): string | undefined {
   return notedText(source, 'test');
 }
 
 function notedText(source: Source, field: string): string | undefined {
-  return searchedFolders()
-    .map((folder) => parseObject(readIfThere(noteFile(folder, source)))?.[field])
+  return socketsOf(source)
+    .map((socket) => parseObject(readIfThere(noteBeside(socket)))?.[field])
     .find((value) => typeof value === 'string');
 }
 
-function noteFile(controlFolder: string, source: Source): string {
-  return socketPath(controlFolder, source).replace(/\.sock$/, extension);
+export function noteBeside(socket: string): string {
+  return socket.replace(/\.sock$/, extension);
 }

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { accessSync, constants, lstatSync, realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { tryOr } from '../../base/try-or.ts';
@@ -35,7 +35,8 @@ function runtimeFolder(): Result<string, string> | null {
   return folder.ok ? folder : null;
 }
 
-function makePrivateFolder(folder: string): Result<string, string> {
+/** Creates the folder if it is missing. Fails if another user may look into the folder. */
+export function makePrivateFolder(folder: string): Result<string, string> {
   try {
     makeFolder(folder, 0o700);
     if (isPrivate(folder)) accessSync(folder, constants.W_OK);
@@ -95,7 +96,7 @@ export function filesIn(folder: string, extension: string): string[] {
 export function sourceText(source: Source): string {
   switch (source.type) {
     case 'procfile':
-      return realPath(source.file);
+      return procfileIdentity(source.file);
     case 'cluster':
       return realPath(source.stateDir);
     case 'number':
@@ -103,11 +104,47 @@ export function sourceText(source: Source): string {
   }
 }
 
+/**
+ * Returns the path that identifies a Procfile for its socket, logs, ports and data. Checkouts may link to one shared
+ * file, so only a link within the folder is followed:
+ *
+ *   one/Procfile → Procfile.dev         is one/Procfile.dev
+ *   one/Procfile → ../shared/Procfile   is one/Procfile
+ */
+export function procfileIdentity(file: string): string {
+  const path = resolve(file);
+  const [folder, target] = [realPath(dirname(path)), realPath(path)];
+  return dirname(target) === folder ? target : join(folder, basename(path));
+}
+
+/** Returns the source with the links in its path resolved, so that its key stays the same if a link is deleted. */
+export function resolvedSource(source: Source): Source {
+  return withPath(source, () => sourceText(source));
+}
+
+/** Returns the source with another path. A number has no path. */
+export function withPath(source: Source, map: (path: string) => string): Source {
+  if (source.type === 'procfile') return { ...source, file: map(source.file) };
+  return source.type === 'cluster' ? { ...source, stateDir: map(source.stateDir) } : source;
+}
+
+/** Returns the source for which releases up to 0.10.0 took a Procfile that links into another folder. Null for any other source. */
+export function formerSource(source: Source): Source | null {
+  if (source.type !== 'procfile') return null;
+  const file = realPath(source.file);
+  return file === procfileIdentity(source.file) ? null : { type: 'procfile', file };
+}
+
 function keyOf(source: Source): string {
   return `${source.type}:${sourceText(source)}`;
 }
 
-/** Returns the absolute path without links, or with them if it does not exist. */
+/** Returns the absolute path without links, in the case in which it was typed. The path need not exist. */
 export function realPath(path: string): string {
-  return tryOr(() => realpathSync(path), resolve(path));
+  const absolute = resolve(path);
+  const parent = dirname(absolute);
+  return (
+    tryOr(() => realpathSync(absolute), null) ??
+    (parent === absolute ? parent : join(realPath(parent), basename(absolute)))
+  );
 }

@@ -72,7 +72,8 @@ export interface ControlWarning {
     | 'failed'
     | 'exited'
     | 'not-ready'
-    | 'run-ended';
+    | 'run-ended'
+    | 'lost-folder';
   readonly message: string;
   /** An excerpt of what the process printed before it exited. */
   readonly output?: string;
@@ -320,6 +321,16 @@ export interface RunStatus {
   readonly undeclared?: readonly UndeclaredAddress[];
   /** The entries and instances in each group of `clusterctl.yaml`. Absent if there is none. */
   readonly groups?: Readonly<Record<string, readonly string[]>>;
+  /** Says which folder of the run has disappeared or moved, and what to do. Absent if none has. */
+  readonly lostFolder?: string;
+  /** Absent unless the working folder of the run has moved since its start. */
+  readonly moved?: FolderMove;
+}
+
+/** The old and the new path of a folder, both without links. */
+export interface FolderMove {
+  readonly from: string;
+  readonly to: string;
 }
 
 /** `done`: the process was a task, because it exited with code 0 and has no ready check that it could have missed. */

@@ -31,6 +31,7 @@ export class ControlServer {
   readonly #served = new Set<ControlConnection>();
   /** Connections that have not sent an allowed request yet, oldest first. */
   readonly #strangers = new Set<ControlConnection>();
+  #closed: Promise<void> | null = null;
 
   private constructor(path: string | null, token: string | null, handler: Handler) {
     this.#path = path;
@@ -77,10 +78,16 @@ export class ControlServer {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  /** Takes no more requests. Resolves when the answers to those under way have been read. */
+  /** Removes the socket, and keeps serving the connections that are open. Resolves when the last of them has closed. */
+  stopListening(): Promise<void> {
+    if (this.#closed === null && this.#path !== null) removeIfThere(this.#path);
+    this.#closed ??= new Promise((resolve) => this.#server.close(() => resolve()));
+    return this.#closed;
+  }
+
+  /** Takes no more requests. Resolves when the responses to those under way have been read. */
   async close(): Promise<void> {
-    if (this.#path !== null) removeIfThere(this.#path);
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    const closed = this.stopListening();
     const connections = [...this.#served, ...this.#strangers];
     const timer = setTimeout(() => {
       for (const connection of connections) connection.destroy();

@@ -3,6 +3,8 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, 
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
+import { tryOr } from '../../base/try-or.ts';
+import { makePrivateFolder } from '../control/path.ts';
 import { isProgram, startOf } from '../process/direct-command.ts';
 
 export interface EtcdChoice {
@@ -14,6 +16,8 @@ export interface EtcdChoice {
   readonly isBundled: boolean;
   /** True unless it is clusterctl, or a script, which might run anything. It is then real etcd, or another program to which somebody gave that name. */
   readonly isProgram: boolean;
+  /** Creates again what a cleaner has deleted. Returns why this etcd cannot start now, or null. The PATH would lead to another etcd then. */
+  restore(): string | null;
   /** Removes what was created for this choice. */
   close(): void;
 }
@@ -49,17 +53,23 @@ export function chooseEtcd(
           : `${found} (system)`,
       isBundled: false,
       isProgram: found !== null && isBinary(found),
+      restore: () => null,
       close() {},
     });
   }
   if (choice === 'bundled') {
     const etcd = join(bundled.first, 'etcd');
     if (!isProgram(etcd)) return err(`no bundled etcd at ${etcd}: run npm run build`);
+    // The single executable has no bundle beside it.
+    const files = [etcd, ...['etcd.js', 'etcd.bundle.js'].map((name) => join(bundled.first, '..', name))].filter(
+      existsSync,
+    );
     return ok({
       path: pathOf(bundled.first, path, bundled.last),
       description: `${join(bundled.last, 'etcd')} (bundled)`,
       isBundled: true,
       isProgram: false,
+      restore: () => missingText(files, 'clusterctl'),
       close() {},
     });
   }
@@ -75,19 +85,30 @@ function givenEtcd(target: string, own: string, pathWith: (folder: string) => st
   if (!isProgram(etcd)) return err(`the etcd at ${etcd} is not an executable file`);
 
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-'));
-  symlinkSync(realpathSync(etcd), join(folder, 'etcd'));
-  if (isFolder) {
-    for (const name of programs.slice(1)) {
-      if (isProgram(join(target, name))) symlinkSync(realpathSync(join(target, name)), join(folder, name));
-    }
-  }
+  const tools = isFolder ? programs.slice(1).filter((name) => isProgram(join(target, name))) : [];
+  const program = realpathSync(etcd);
+  const links = new Map([['etcd', program], ...tools.map((name) => [name, realpathSync(join(target, name))] as const)]);
+  const restore = (): string | null => {
+    const made = makePrivateFolder(folder);
+    if (!made.ok) return made.error;
+    for (const [name, file] of links) tryOr(() => symlinkSync(file, join(folder, name)), undefined); // the link may exist
+    return missingText([program, join(folder, 'etcd')], 'etcd');
+  };
+  const problem = restore();
+  if (problem !== null) return err(problem);
   return ok({
     path: pathWith(folder),
-    description: realpathSync(etcd),
+    description: program,
     isBundled: isSameScript(etcd, own) || isSingleExecutable(etcd),
     isProgram: isBinary(etcd),
+    restore,
     close: () => rmSync(folder, { recursive: true, force: true }),
   });
+}
+
+function missingText(files: readonly string[], program: string): string | null {
+  const missing = files.find((file) => !existsSync(file));
+  return missing === undefined ? null : `${missing} is missing: try again when ${program} is installed there`;
 }
 
 function pathOf(...parts: readonly string[]): string {

@@ -18,7 +18,7 @@ import {
   firstPort,
   portProblem,
 } from './cluster-ports.ts';
-import { type Clusters, hasClusters, readClusters, writeClusters } from './clusters-file.ts';
+import { type ClusterStore, type Clusters, hasClusters, readClusters } from './clusters-file.ts';
 import { dropFaultNote, removeAlarmNote, snapshotFolder, writeFaultNote } from './fault-notes.ts';
 import { type GeneratedCluster, type MemberAddress, type PeerLinks, peerUrl } from './members.ts';
 
@@ -30,8 +30,6 @@ export interface PortOptions {
   readonly start: number;
   /** The folder that lists the state folders of this user (known-clusters.ts), or null if there is none. */
   readonly known: string | null;
-  /** The client ports that the run has had. `first` does not bind a cluster that it has loaded, whose members may have moved since. */
-  readonly ofRun?: ReadonlySet<number>;
 }
 
 const anyPorts: PortOptions = { first: null, start: 0, known: null };
@@ -46,32 +44,40 @@ export function memberDataDir(stateDir: string, memberName: string): string {
  * members are free. An error includes the remedy.
  */
 export async function loadOrCreateCluster(
-  stateDir: string,
+  store: ClusterStore,
   cluster: string,
   memberNames: readonly string[],
   starting: readonly string[],
   peers: PeerLinks,
   portChoice = anyPorts,
 ): Promise<Result<GeneratedCluster, string>> {
-  const known = readClusters(stateDir);
-  if (!known.ok) return known;
+  const { stateDir } = store;
+  const hasNames = ({ members }: GeneratedCluster) => members.map(({ name }) => name).join() === memberNames.join();
+  const own = store.own(cluster);
   if (portChoice.known !== null) addFolder(portChoice.known, stateDir);
+  // `first` does not bind a cluster of the run, whose members may have moved.
+  if (own !== undefined && hasNames(own)) return checkPorts(own, starting);
+  const known = store.read();
+  if (!known.ok) return known;
 
   const { kept, others } = oneOf(known.value, cluster);
   const taken = portsOf(others);
   if (kept !== undefined) {
     const keptNames = kept.members.map((member) => member.name);
-    if (keptNames.join() === memberNames.join()) {
+    if (hasNames(kept)) {
       const first = kept.members[0]?.clientPort ?? null;
-      const isLoaded = kept.members.some(({ clientPort }) => portChoice.ofRun?.has(clientPort));
-      if (isLoaded || portChoice.first === null || beginsAt(firstPort(portChoice.first, taken), kept))
+      if (portChoice.first === null || beginsAt(firstPort(portChoice.first, taken), kept)) {
+        store.keep(cluster, kept);
         return checkPorts(kept, starting);
+      }
       return err(
         `the first member of the cluster in ${stateDir} has client port ${first}: leave out --client-port, choose another --state-dir, ` +
           'or begin with empty data (--fresh)',
       );
     }
-    if (keptNames.some((name) => existsSync(memberDataDir(stateDir, name)))) {
+    // Members whose folders have been deleted still run.
+    const isRunning = own !== undefined && (await portProblem(own, keptNames)) !== null;
+    if (isRunning || keptNames.some((name) => existsSync(memberDataDir(stateDir, name)))) {
       return err(
         `the cluster in ${stateDir} has the members ${keptNames.join(', ')}, not ${memberNames.join(', ')}: ` +
           `start it with ${keptNames.length}, and then run clusterctl scale ${cluster}=${memberNames.length}; or ` +
@@ -86,7 +92,7 @@ export async function loadOrCreateCluster(
   if (!members.ok) return members;
 
   const created = { token: newToken(cluster), members: members.value, peers };
-  const written = writeClusters(stateDir, { ...others, [cluster]: created });
+  const written = store.save(cluster, created);
   return written.ok ? ok(created) : written;
 }
 
@@ -96,13 +102,14 @@ export async function loadOrCreateCluster(
  * deleted.
  */
 export async function renewCluster(
-  stateDir: string,
+  store: ClusterStore,
   cluster: string,
   peers: PeerLinks,
   first: PortOptions['first'],
   report: (message: string) => void,
 ): Promise<Result<void, string>> {
-  const known = readClusters(stateDir);
+  const { stateDir } = store;
+  const known = store.read();
   if (!known.ok) return known;
   const { kept, others } = oneOf(known.value, cluster);
   if (kept === undefined) return ok(undefined);
@@ -122,17 +129,18 @@ export async function renewCluster(
     removeAlarmNote(memberDataDir(stateDir, name));
     rmSync(snapshotFolder(memberDataDir(stateDir, name)), { recursive: true, force: true });
   }
-  return writeClusters(stateDir, { ...others, [cluster]: { token: newToken(cluster), members: members.value, peers } });
+  return store.save(cluster, { token: newToken(cluster), members: members.value, peers });
 }
 
 /** Gives a member free ports that are not `taken`, and saves them. Resolves to its cluster's member names. */
 export async function moveMember(
-  stateDir: string,
+  store: ClusterStore,
   name: string,
   taken: ReadonlySet<number>,
   { start, known }: Omit<PortOptions, 'first'>,
 ): Promise<Result<readonly string[], string>> {
-  const before = readClusters(stateDir);
+  const { stateDir } = store;
+  const before = store.read();
   if (!before.ok) return before;
   const moved = await allocate(
     [name],
@@ -142,7 +150,7 @@ export async function moveMember(
   );
   if (!moved.ok) return moved;
   // Another member may have moved meanwhile.
-  const clusters = readClusters(stateDir);
+  const clusters = store.read();
   if (!clusters.ok) return clusters;
   const found = Object.entries(clusters.value).find(([, { members }]) =>
     members.some((member) => member.name === name),
@@ -153,20 +161,21 @@ export async function moveMember(
     const { originalClientPort = member.clientPort } = member;
     return member.name === name ? moved.value.map((address) => ({ ...address, originalClientPort })) : [member];
   });
-  const written = writeClusters(stateDir, { ...clusters.value, [key]: { ...cluster, members } });
+  const written = store.save(key, { ...cluster, members });
   return written.ok ? ok(members.map((member) => member.name)) : written;
 }
 
 /** Adds a member to a saved cluster, marked as not yet joined. Resolves to its peer URL. */
 export async function withNewMember(
-  stateDir: string,
+  store: ClusterStore,
   cluster: string,
   name: string,
   portChoice: PortOptions,
 ): Promise<Result<string, string>> {
-  const known = readClusters(stateDir);
+  const { stateDir } = store;
+  const known = store.read();
   if (!known.ok) return known;
-  const { kept, others } = oneOf(known.value, cluster);
+  const { kept } = oneOf(known.value, cluster);
   if (kept === undefined) return err(`${stateDir} no longer contains the cluster ${cluster}: restart the run`);
   const old = recordsOf(stateDir, name).find((folder) => existsSync(folder));
   if (old !== undefined) return err(`${old} contains the data of an earlier ${name}: move or delete the folder`);
@@ -181,22 +190,23 @@ export async function withNewMember(
     return found.ok ? err(`there are no free ports for ${name}: stop other clusters, and try again`) : found;
   const grown = { ...kept, members: [...kept.members, member] };
   writeFaultNote(memberDataDir(stateDir, name), { type: 'removed' });
-  const written = writeClusters(stateDir, { ...others, [cluster]: grown });
+  const written = store.save(cluster, grown);
   return written.ok ? ok(peerUrl(grown, member)) : written;
 }
 
 /** Deletes the last member of a cluster and its data. It must have exited, and been removed from the cluster. */
-export async function dropLastMember(stateDir: string, cluster: string): Promise<Result<void, string>> {
-  const known = readClusters(stateDir);
+export async function dropLastMember(store: ClusterStore, cluster: string): Promise<Result<void, string>> {
+  const { stateDir } = store;
+  const known = store.read();
   if (!known.ok) return known;
-  const { kept, others } = oneOf(known.value, cluster);
+  const { kept } = oneOf(known.value, cluster);
   const last = kept?.members.at(-1);
   if (kept === undefined || last === undefined)
     return err(`${stateDir} no longer contains the cluster ${cluster}: restart the run`);
   const dataDir = memberDataDir(stateDir, last.name);
   for (const folder of recordsOf(stateDir, last.name)) rmSync(folder, { recursive: true, force: true });
   removeIfEmpty(dataDir);
-  const written = writeClusters(stateDir, { ...others, [cluster]: { ...kept, members: kept.members.slice(0, -1) } });
+  const written = store.save(cluster, { ...kept, members: kept.members.slice(0, -1) });
   if (written.ok) dropFaultNote(dataDir);
   await releasePort(last.clientPort);
   return written;

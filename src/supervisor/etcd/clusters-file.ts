@@ -35,6 +35,56 @@ const checkCluster: Check<GeneratedCluster> = atLeast({
 
 export type Clusters = Readonly<Record<string, GeneratedCluster>>;
 
+/** The clusters of a state folder, as one run knows them. A cluster that the run has loaded or saved comes from memory from then on. */
+export class ClusterStore {
+  readonly stateDir: string;
+  readonly #makeFolder: () => void;
+  readonly #own = new Map<string, GeneratedCluster>();
+
+  /** `make` creates the folder if it is missing, and may throw. */
+  constructor(stateDir: string, make = () => makeFolder(stateDir)) {
+    this.stateDir = stateDir;
+    this.#makeFolder = make;
+  }
+
+  get hasTls(): boolean {
+    return [...this.#own.values()].some(({ peers }) => peers.scheme === 'https');
+  }
+
+  /** Whether the run has clusters, and their file is gone. */
+  get isFileMissing(): boolean {
+    return this.#own.size > 0 && !hasClusters(this.stateDir);
+  }
+
+  /** Returns a cluster of the run without reading the file. */
+  own(name: string): GeneratedCluster | undefined {
+    return this.#own.get(name);
+  }
+
+  /** Returns the clusters of the run, and those that other runs have saved in the folder. */
+  read(): Result<Clusters, string> {
+    const saved = readClusters(this.stateDir);
+    return saved.ok ? ok({ ...saved.value, ...Object.fromEntries(this.#own) }) : saved;
+  }
+
+  /** Makes a cluster that was read from the file one of the run. */
+  keep(name: string, cluster: GeneratedCluster): void {
+    this.#own.set(name, cluster);
+  }
+
+  save(name: string, cluster: GeneratedCluster): Result<void, string> {
+    const all = this.read();
+    const written = all.ok ? writeClusters(this.stateDir, { ...all.value, [name]: cluster }, this.#makeFolder) : all;
+    if (written.ok) this.keep(name, cluster);
+    return written;
+  }
+
+  /** Writes the file again if it is gone, and if that is possible. */
+  restore(): void {
+    if (this.isFileMissing) writeClusters(this.stateDir, Object.fromEntries(this.#own), this.#makeFolder);
+  }
+}
+
 export function hasClusters(stateDir: string): boolean {
   return existsSync(join(stateDir, stateFile));
 }
@@ -67,11 +117,11 @@ function parseClusters(text: string): Result<Clusters, string> {
   return ok(clusters);
 }
 
-export function writeClusters(stateDir: string, clusters: Clusters): Result<void, string> {
+function writeClusters(stateDir: string, clusters: Clusters, make: () => void): Result<void, string> {
   const file = join(stateDir, stateFile);
   const fresh = `${file}.${process.pid}.new`;
   try {
-    makeFolder(stateDir);
+    make();
     writeFileSync(fresh, `${JSON.stringify(clusters, null, 2)}\n`);
     renameSync(fresh, file);
     return ok(undefined);

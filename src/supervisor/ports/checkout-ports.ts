@@ -18,8 +18,10 @@ import { namesIn, readIfThere, removeIfThere } from '../small-files.ts';
 import { holderText } from './holder.ts';
 
 export interface PortRequest {
-  /** The real path of the Procfile. */
+  /** See `procfileIdentity`. */
   readonly procfile: string;
+  /** Releases up to 0.10.0 reserved the ports of a link within the folder by the link's own path. Such a reservation stays in use. */
+  readonly formerKey?: string;
   /** The distance of each needed port from the base port. Not empty. */
   readonly offsets: readonly number[];
   /** The ports that the settings fix, which the needed ones must avoid. */
@@ -55,10 +57,10 @@ export async function reserveBasePort(
   folder: string,
   warn: Warn,
 ): Promise<Result<number, string>> {
-  const { procfile } = request;
   const release = await lock(folder).catch(() => null); // the write below reports an unusable folder
   try {
     const reservations = readReservations(folder);
+    const procfile = reservations.find(({ procfile }) => procfile === request.formerKey)?.procfile ?? request.procfile;
     const own = reservations.find((reservation) => reservation.procfile === procfile);
     const others = reservations.filter((reservation) => reservation !== own);
     const livePids = own?.pids.filter(isAlive) ?? [];

@@ -32,6 +32,8 @@ export interface DaemonInstance {
 }
 
 export interface DaemonEvents {
+  /** Returns where a path of the spec is now, if its folder has been renamed. */
+  currentPath?(path: string): string;
   onDaemon(pid: number): void;
   /** This group or daemon id no longer belongs to the instance. */
   onGone(id: number): void;
@@ -133,7 +135,9 @@ export class Daemon {
     };
     this.#stop = 'running';
     group.resume();
-    const stopper = startGroup({ command, cwd: spec.cwd }, env, { pipes: null }, ended);
+    // At the old path, the command could stop the server of another checkout.
+    const cwd = this.#events.currentPath?.(spec.cwd) ?? spec.cwd;
+    const stopper = startGroup({ command, cwd }, env, { pipes: null }, ended);
     if (stopper === null) return;
     const { leader, id } = stopper;
     if (leader.stdout !== null) log.attach(leader.stdout, 'stdout', id);

@@ -16,6 +16,10 @@ import type { ProcessScan } from './scan.ts';
 import { hasDaemon, type ProcessSpec } from './spec.ts';
 
 export interface ProcessEvents {
+  /** Returns why no instance may start now, or null. The start then fails with that reason. */
+  startProblem?(spec: ProcessSpec): string | null;
+  /** Returns where a path of the spec is now, if its folder has been renamed. */
+  currentPath?(path: string): string;
   /** An instance is about to start. Returns the variables that it gets in addition to those of its spec. */
   onStarting(): EnvironmentVariables;
   /** The process has started as the leader of this group. `outputs` are as `outputsOf` returns them. */
@@ -96,6 +100,11 @@ export class Instance {
     const stalePidFile = Daemon.stampOf(spec);
     this.daemon = null;
     const onFailure = (exit: Exit) => feed({ type: 'exited', exit });
+    const failure = events.startProblem?.(spec) ?? null;
+    if (failure !== null) {
+      onFailure({ code: 127, signal: null, failure });
+      return null;
+    }
     const group =
       inProcess !== undefined
         ? new InProcessGroup(inProcess, spec.command, env)

@@ -42,7 +42,11 @@ export async function loadTerminals(): Promise<Result<null, string>> {
   // The library would load, and crash when it starts the first process.
   if (!system.hasUsualLibc())
     return err('terminals need glibc, and this system has another C library, such as musl: leave out tty');
-  emulator ??= await import('./terminal-screen.ts');
+  try {
+    emulator ??= await import('./terminal-screen.ts');
+  } catch (error) {
+    return err(messageOf(error));
+  }
   try {
     library ??= await import('@lydell/node-pty');
     return ok(null);

@@ -1,10 +1,11 @@
 /** Installs shims: shell scripts that stand first on a PATH, and execute the program of the same name. */
 import { createHash } from 'node:crypto';
-import { chmodSync, existsSync, lstatSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, mkdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { shellWord } from '../../base/shell-word.ts';
 import { tryOr } from '../../base/try-or.ts';
+import { keepFile } from '../small-files.ts';
 import { isProgram } from './direct-command.ts';
 
 /** The text of each shim without its `#!` line, by the name of the program. */
@@ -12,6 +13,13 @@ type Scripts = Readonly<Record<string, string>>;
 
 /** How the name of each folder of shims begins. */
 const shimFolderPrefix = 'clusterctl-shims-';
+/** What this process has installed, by the folder. */
+const installed = new Map<string, { readonly parent: string; readonly scripts: Scripts }>();
+
+/** Returns the command of the shell that runs shims. dash drops variables such as `discovery.type`. With -p, bash reads no file and no option from the environment. */
+export function shimShell(): string {
+  return existsSync('/bin/bash') ? '/bin/bash -p' : '/bin/sh';
+}
 
 /**
  * Returns shell commands that remove all shims of the running program from the PATH, so that its name means the real program.
@@ -36,9 +44,18 @@ PATH=$_clusterctl_found\${PATH%:}`;
  * removes it. Null if no temporary folder is writable, safe from other users, and allows programs to run.
  */
 export function installShims(scripts: Scripts): string | null {
-  const install = (parent: string): string | null => tryOr(() => installIn(parent, scripts), null);
+  const install = (parent: string): string | null => {
+    const folder = tryOr(() => installIn(parent, scripts), null);
+    if (folder !== null) installed.set(folder, { parent, scripts });
+    return folder;
+  };
   // Some shells set a new TMPDIR each time, and build tools key their caches on the PATH.
   return install('/tmp') ?? install(resolve(tmpdir()));
+}
+
+/** Writes the shims again that a cleaner has deleted, or soon would. Without them, processes would call the programs unobserved. */
+export function renewShims(): void {
+  for (const { parent, scripts } of installed.values()) tryOr(() => installIn(parent, scripts), null);
 }
 
 /** Returns the PATH with the folder of shims first. */
@@ -66,14 +83,7 @@ function installIn(parent: string, scripts: Scripts): string | null {
     if (!stat.isDirectory() || stat.uid !== uid || (stat.mode & 0o022) !== 0) return null;
   }
 
-  // dash drops variables such as `discovery.type`. With -p, bash reads no file and no option from the environment.
-  const shell = existsSync('/bin/bash') ? '/bin/bash -p' : '/bin/sh';
-  for (const [name, script] of Object.entries(scripts)) {
-    if (existsSync(join(folder, name))) continue;
-    const unfinished = join(folder, `.${name}.${process.pid}`);
-    writeFileSync(unfinished, `#!${shell}\n${script}`, { mode: 0o755 });
-    chmodSync(unfinished, 0o755);
-    renameSync(unfinished, join(folder, name));
-  }
+  for (const [name, script] of Object.entries(scripts))
+    keepFile(join(folder, name), `#!${shimShell()}\n${script}`, 0o755);
   return Object.keys(scripts).every((name) => isProgram(join(folder, name))) ? folder : null;
 }

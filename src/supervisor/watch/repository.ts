@@ -37,6 +37,11 @@ export function trackedDespiteRules(top: string): ReadonlySet<string> | null {
   return paths;
 }
 
+/** Returns the files that git tracks at or below `name` in `folder`, which is anywhere in a repository. Null if git cannot be asked. */
+export function trackedFiles(folder: string, name: string): readonly string[] | null {
+  return askGit(folder, 'ls-files', '-z', '--cached', '--', name)?.split('\0').slice(0, -1) ?? null;
+}
+
 function askGit(top: string, ...args: readonly string[]): string | null {
   // Reading the index would otherwise run the program that the repository names as its monitor.
   const ask = () =>

@@ -1,11 +1,15 @@
 /** Restarts the processes of a run when their files change. Processes with equal settings share a watcher, which is loaded only if there is one. */
+import { pause } from '../../base/pause.ts';
 import type { Result } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
 import type { SupervisedProcess } from '../process/process.ts';
 import { isKeptDown } from '../process/wish.ts';
 import type { WatchSettings } from './settings.ts';
 
 /** Restarts processes. `superseded` aborts when their files change again. */
 type Renew = (processes: readonly SupervisedProcess[], superseded: AbortSignal) => Promise<Result<null, string>>;
+
+const retryMs = 1_000;
 
 /** Whether a process has ended by itself, so that the next change of its files starts it again. */
 export function awaitsChange({ spec, state }: SupervisedProcess): boolean {
@@ -43,9 +47,12 @@ export class Watches {
 
   async #watch(key: string, settings: WatchSettings, closed: AbortSignal): Promise<void> {
     const sinceMs = Date.now();
-    const { watchFiles } = await import('./file-watch.ts');
-    if (closed.aborted) return;
     const watching = () => this.#processes().filter(({ spec }) => JSON.stringify(spec.watch) === key);
+    const watchFiles = await loadWatcher(
+      (problem) => tell(watching(), `its files are not watched yet: ${problem}`),
+      closed,
+    );
+    if (watchFiles === null || closed.aborted) return;
     let last = new AbortController();
     const close = watchFiles(settings, sinceMs, {
       onNote: (text) => tell(watching(), text),
@@ -63,6 +70,19 @@ export class Watches {
     });
     closed.addEventListener('abort', close);
   }
+}
+
+/** Tries until the code can be loaded, as when `npm ci` has finished. `onProblem` gets the first failure. Resolves to null once `closed` aborts. */
+async function loadWatcher(onProblem: (problem: string) => void, closed: AbortSignal) {
+  for (let attempt = 0; !closed.aborted; attempt++) {
+    try {
+      return (await import('./file-watch.ts')).watchFiles;
+    } catch (error) {
+      if (attempt === 0) onProblem(messageOf(error));
+      await pause(retryMs, closed);
+    }
+  }
+  return null;
 }
 
 /** Writes to the log of the first instance of each entry. */

@@ -19,6 +19,7 @@ import {
   renewCluster,
   withNewMember,
 } from '../../../src/supervisor/etcd/cluster-state.ts';
+import { ClusterStore } from '../../../src/supervisor/etcd/clusters-file.ts';
 import { releasePort } from '../../../src/supervisor/ports/claims.ts';
 import { freeClientPort, freePorts } from '../../support/ports.ts';
 
@@ -34,15 +35,15 @@ describe('the state of generated clusters', () => {
   const names = ['etcd1', 'etcd2'];
 
   it('keeps ports, token and the links of peers as they were at first', async () => {
-    const made = await loadOrCreateCluster(folder, 'etcd', names, [], fabric);
+    const made = await loadOrCreateCluster(new ClusterStore(folder), 'etcd', names, [], fabric);
     expect(made.ok && made.value.peers).toEqual(fabric);
-    expect(await loadOrCreateCluster(folder, 'etcd', names, [], direct)).toEqual(made);
+    expect(await loadOrCreateCluster(new ClusterStore(folder), 'etcd', names, [], direct)).toEqual(made);
   });
 
   it('takes no port of a cluster that runs, though its members may be down', async () => {
     const other = mkdtempSync(join(tmpdir(), 'clusterctl-state-'));
     const portsIn = async (where: string) => {
-      const made = await loadOrCreateCluster(where, 'etcd', names, [], direct);
+      const made = await loadOrCreateCluster(new ClusterStore(where), 'etcd', names, [], direct);
       return made.ok ? made.value.members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]) : [];
     };
     const [one, two] = await Promise.all([portsIn(folder), portsIn(other)]);
@@ -54,7 +55,14 @@ describe('the state of generated clusters', () => {
     const known = join(folder, 'known');
     const portChoice = { first: null, start: 0, known };
     const portsIn = async (where: string) => {
-      const made = await loadOrCreateCluster(join(folder, where), 'etcd', names, [], direct, portChoice);
+      const made = await loadOrCreateCluster(
+        new ClusterStore(join(folder, where)),
+        'etcd',
+        names,
+        [],
+        direct,
+        portChoice,
+      );
       const ports = made.ok ? made.value.members.map(({ clientPort }) => clientPort) : [];
       for (const port of ports) await releasePort(port); // the run that used it is over
       return ports;
@@ -70,15 +78,15 @@ describe('the state of generated clusters', () => {
   it('takes the ports that it is told, or says what is wrong with them', async () => {
     const first = await freeClientPort(1);
     const at = (port: number) => ({ first: port, start: 0, known: null });
-    const made = await loadOrCreateCluster(folder, 'etcd', ['etcd1'], [], direct, at(first));
+    const made = await loadOrCreateCluster(new ClusterStore(folder), 'etcd', ['etcd1'], [], direct, at(first));
     expect(made.ok && made.value.members).toEqual([{ name: 'etcd1', clientPort: first, peerPort: first + 1 }]);
-    const moved = await loadOrCreateCluster(folder, 'etcd', ['etcd1'], [], direct, at(first + 10));
+    const moved = await loadOrCreateCluster(new ClusterStore(folder), 'etcd', ['etcd1'], [], direct, at(first + 10));
     expect(moved.ok ? '' : moved.error).toContain(`has client port ${first}: leave out --client-port`);
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
     const address = server.address();
     const taken = typeof address === 'object' && address !== null ? address.port : 0;
-    const refused = await loadOrCreateCluster(folder, 'other', ['a'], [], direct, at(taken));
+    const refused = await loadOrCreateCluster(new ClusterStore(folder), 'other', ['a'], [], direct, at(taken));
     await new Promise((resolve) => server.close(resolve));
     expect(refused.ok ? '' : refused.error).toMatch(/^port \d+ for a is in use.*: choose another --client-port$/);
   });
@@ -86,9 +94,11 @@ describe('the state of generated clusters', () => {
   it('does not give a new member the port that another one has left', async () => {
     const first = await freeClientPort(3);
     const portChoice = { first, start: 0, known: null };
-    expect(await loadOrCreateCluster(folder, 'etcd', ['a', 'b'], [], direct, portChoice)).toMatchObject({ ok: true });
-    expect(await moveMember(folder, 'a', new Set(), portChoice)).toMatchObject({ ok: true });
-    expect(await withNewMember(folder, 'etcd', 'c', portChoice)).toMatchObject({
+    expect(
+      await loadOrCreateCluster(new ClusterStore(folder), 'etcd', ['a', 'b'], [], direct, portChoice),
+    ).toMatchObject({ ok: true });
+    expect(await moveMember(new ClusterStore(folder), 'a', new Set(), portChoice)).toMatchObject({ ok: true });
+    expect(await withNewMember(new ClusterStore(folder), 'etcd', 'c', portChoice)).toMatchObject({
       value: `http://127.0.0.1:${first + 21}`,
     });
   });
@@ -96,12 +106,12 @@ describe('the state of generated clusters', () => {
   it('loads two clusters with their first --client-port, and no other, after a member has moved twice', async () => {
     const portChoice = { first: await freeClientPort(2), start: 0, known: null };
     const load = (name: string, first = portChoice.first) =>
-      loadOrCreateCluster(folder, name, [name], [], direct, { ...portChoice, first });
+      loadOrCreateCluster(new ClusterStore(folder), name, [name], [], direct, { ...portChoice, first });
     await load('a');
     await load('b');
 
-    await moveMember(folder, 'a', new Set(), portChoice);
-    await moveMember(folder, 'a', new Set(), portChoice);
+    await moveMember(new ClusterStore(folder), 'a', new Set(), portChoice);
+    await moveMember(new ClusterStore(folder), 'a', new Set(), portChoice);
 
     expect(await load('a')).toMatchObject({ value: { members: [{ originalClientPort: portChoice.first }] } });
     expect(await load('b')).toMatchObject({ ok: true });
@@ -115,7 +125,11 @@ describe('the state of generated clusters', () => {
       { name: 'etcd2', clientPort: first + 10, peerPort: first + 11 },
     ];
     writeFileSync(join(folder, 'clusters.json'), JSON.stringify({ etcd: { token: 't', members } }));
-    const loaded = await loadOrCreateCluster(folder, 'etcd', names, [], direct, { first, start: 0, known: null });
+    const loaded = await loadOrCreateCluster(new ClusterStore(folder), 'etcd', names, [], direct, {
+      first,
+      start: 0,
+      known: null,
+    });
     expect(loaded).toMatchObject({ value: { members } });
   });
 
@@ -124,7 +138,7 @@ describe('the state of generated clusters', () => {
       const portChoice = { first: port, start: 0, known: null };
       const all: unknown[] = [];
       for (const name of ['a', 'b']) {
-        const made = await loadOrCreateCluster(folder, name, [name], [], direct, portChoice);
+        const made = await loadOrCreateCluster(new ClusterStore(folder), name, [name], [], direct, portChoice);
         const ports = made.ok ? made.value.members.map(({ clientPort }) => clientPort) : [];
         for (const port of ports) await releasePort(port);
         all.push(made.ok ? ports[0] : made.error);
@@ -135,12 +149,12 @@ describe('the state of generated clusters', () => {
     expect(await start(first)).toEqual([first, first + 10]);
     expect(await start(first)).toEqual([first, first + 10]);
     for (const name of ['a', 'b']) {
-      const renewed = await renewCluster(folder, name, direct, second, () => {});
+      const renewed = await renewCluster(new ClusterStore(folder), name, direct, second, () => {});
       expect(renewed.ok, JSON.stringify(renewed)).toBe(true);
     }
     expect(await start(second)).toEqual([second, second + 10]);
     mkdirSync(join(folder, 'a/member'), { recursive: true });
-    const refused = await renewCluster(folder, 'a', direct, 70_000, () => {});
+    const refused = await renewCluster(new ClusterStore(folder), 'a', direct, 70_000, () => {});
     expect(refused.ok ? '' : refused.error).toMatch(/^nothing is deleted: port 70000 for a is out of range/);
     expect(existsSync(join(folder, 'a/member'))).toBe(true);
   });
@@ -148,7 +162,7 @@ describe('the state of generated clusters', () => {
   it('knows the clusters of before there was a fabric: their peers reach each other directly', async () => {
     const members = names.map((name, at) => ({ name, clientPort: 12_379 + 10 * at, peerPort: 12_380 + 10 * at }));
     writeFileSync(join(folder, 'clusters.json'), JSON.stringify({ etcd: { token: 't', members } }));
-    const kept = await loadOrCreateCluster(folder, 'etcd', names, [], fabric);
+    const kept = await loadOrCreateCluster(new ClusterStore(folder), 'etcd', names, [], fabric);
     expect(kept).toEqual({ ok: true, value: { token: 't', members, peers: direct } });
     expect(JSON.parse(readFileSync(join(folder, 'clusters.json'), 'utf8')).etcd).not.toHaveProperty('peers');
   });
@@ -162,7 +176,7 @@ describe('the state of generated clusters', () => {
     for (const one of [...records, join(folder, 'other/member')]) mkdirSync(one, { recursive: true });
     writeFileSync(join(folder, 'etcd2/notes'), '');
     const output: string[] = [];
-    const renew = () => renewCluster(folder, 'etcd', fabric, null, (text) => output.push(text));
+    const renew = () => renewCluster(new ClusterStore(folder), 'etcd', fabric, null, (text) => output.push(text));
 
     const server = createServer().listen(port(1), '127.0.0.1');
     await once(server, 'listening');
@@ -174,20 +188,20 @@ describe('the state of generated clusters', () => {
     expect(await renew()).toEqual({ ok: true, value: undefined });
     expect(output).toEqual([`deleting ${records.join(', ')}`]);
     expect(readdirSync(folder).sort()).toEqual(['clusters.json', 'etcd2', 'other']);
-    const made = await loadOrCreateCluster(folder, 'etcd', names, [], direct);
+    const made = await loadOrCreateCluster(new ClusterStore(folder), 'etcd', names, [], direct);
     expect(made.ok && made.value).toEqual({ token: expect.not.stringMatching(/^t$/), members, peers: fabric });
   });
 
   it('says what to do where it cannot write', async () => {
     symlinkSync(join(folder, 'nowhere/at/all'), join(folder, 'state'));
-    const made = await loadOrCreateCluster(join(folder, 'state'), 'etcd', names, [], direct);
+    const made = await loadOrCreateCluster(new ClusterStore(join(folder, 'state')), 'etcd', names, [], direct);
     expect(made.ok ? '' : made.error).toContain('choose a folder that you can write to with --state-dir');
   });
 
   it('does not guess what damaged links were', async () => {
     const damaged = { etcd: { token: 't', members: [], peers: { route: 'fabrics', scheme: 'http' } } };
     writeFileSync(join(folder, 'clusters.json'), JSON.stringify(damaged));
-    const kept = await loadOrCreateCluster(folder, 'etcd', names, [], direct);
+    const kept = await loadOrCreateCluster(new ClusterStore(folder), 'etcd', names, [], direct);
     expect(kept.ok ? '' : kept.error).toContain('is damaged');
   });
 });
