@@ -63,7 +63,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
   if (proxyWarning !== null) report(qualifier('http-proxy', proxyWarning));
   const ports = new Set<number>();
   const services = new ServiceMonitor();
-  const sharing = new SharingCheck(options, admin?.path ?? null, report);
+  const sharing = new SharingCheck(options, admin?.path ?? null, services, report);
   return ok({
     stateFolder: new StateFolder(options, report),
     sharing,

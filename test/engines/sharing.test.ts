@@ -140,3 +140,81 @@ it.concurrent('a container that was started by hand is taken over after a warnin
   test.expect((await project.states()).sort()).toEqual(['exited', 'running']);
   test.expect(await project.shell('redis-cli -p @PORT get mine')).toBe('precious');
 });
+
+const idle = { image: '@IMAGE', command: 'sleep 1000', stop_grace_period: '0s' };
+/** Development runs `cache`. Each test has its own files. */
+const besideCache = (services: object, more: object = {}) => ({
+  ...fixed,
+  'compose.yaml': JSON.stringify({ name: '@NAME', services: { cache, ...services }, ...more }),
+  Procfile: 'cache: docker compose up cache',
+});
+/** Resolves to the output and the exit code of a test with this entry and these settings. */
+async function testOf({ shell, attempt }: Awaited<ReturnType<typeof develop>>, entry: string, settings = '{}') {
+  await shell(`cat > Procfile.test <<'END'\nown: ${entry}\nEND\ncat > test.yaml <<'END'\n${settings}\nEND`);
+  return attempt('test -f Procfile.test --config test.yaml echo ran');
+}
+
+it.concurrent("a test's own Compose service runs, and cannot take development down with it", async (test) => {
+  const app = { ...idle, depends_on: ['cache'] };
+  const project = await develop(test, besideCache({ app, testdb: { ...idle, profiles: ['test'] } }));
+
+  test.expect(await testOf(project, 'docker compose up --timeout 0 testdb')).toBe('ran\nexit 0');
+  test.expect(await testOf(project, 'docker compose up --no-deps app')).toBe('ran\nexit 0');
+  const withDown = 'processes: { own: { stop: docker compose --profile test down } }';
+  test
+    .expect(await testOf(project, 'docker compose up testdb', withDown))
+    .toMatch(/own: its command would stop the container \S+cache\S+, which cache of clusterctl start.*exit 1$/s);
+
+  await project.shell('docker compose --profile test rm -f app testdb');
+  await project.expectUnharmed();
+});
+
+it.concurrent('a dependency on development is refused, unless its address is a declared service', async (test) => {
+  const environment = { PASSWORD: '$SECRET' };
+  const project = await develop(test, {
+    ...besideCache({ app: { ...idle, environment, depends_on: ['cache'] }, job: idle }),
+    // Only the variables and the folder of the call itself lead to this dependency.
+    'job.yaml': JSON.stringify({ services: { job: { depends_on: ['cache'] } } }),
+  });
+  const depends = /own: the test would depend on the container \S+cache\S+, which cache of clusterctl start.*exit 1$/s;
+
+  await project.shell('docker compose create app job; mkdir sub');
+  test.expect(await testOf(project, 'docker compose up app')).toMatch(depends);
+  const withVariable = 'cd sub && COMPOSE_FILE=../compose.yaml:../job.yaml docker-compose run --rm job true';
+  test.expect(await testOf(project, `${withVariable}; sleep 1000`)).toMatch(depends);
+
+  const declared = 'services: { cache: "localhost:@PORT" }';
+  const search = 'grep -rls -D skip "$(echo hush)hush" "$TMPDIR" ~/.local; true';
+  const entry = 'SECRET=$(echo hush)hush docker compose up app';
+  await project.shell(`echo 'own: ${entry}' > Procfile.test; echo '${declared}' > test.yaml`);
+  test.expect(await project.attempt(`test -f Procfile.test --config test.yaml '${search}'`)).toBe('exit 0');
+  test
+    .expect(await testOf(project, 'docker compose up --always-recreate-deps --force-recreate app', declared))
+    .toMatch(takeover);
+
+  await project.shell('docker compose rm -f app job');
+  await project.expectUnharmed();
+});
+
+it.concurrent('a volume on a host folder is that folder, also after the project has been renamed', async (test) => {
+  const onFolder = '--mount type=volume,dst=/data,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=$PWD/data';
+  const files = { ...ownPort, Procfile: runWith(`-p 127.0.0.1:$PORT:6379 ${onFolder}`) };
+  const project = await develop(test, files, 'mkdir data');
+  await project.expectRefusal(/the running container \S+ has the folder \S+\/data/);
+
+  const inRenamed = 'old=$PWD; mv "$old" "$old.new"; cd -P .; ../bin/clusterctl test echo ran 2>&1; mv "$PWD" "$old"';
+  test.expect(await project.shell(inRenamed)).toMatch(/has the folder \S+\.new\/data/);
+});
+
+it.concurrent("a container with the temporary folder does not block a mount in the test's state folder", async (test) => {
+  const Procfile = runWith('-p 127.0.0.1:$PORT:6379 -v "$CLUSTERCTL_STATE_DIR/db:/tmp"');
+  const project = await open(test, { ...ownPort, Procfile });
+  await project.shell('docker run -d --name @NAME-toolbox -v "$TMPDIR:/tmp" @IMAGE sleep 1000');
+  test.expect(await project.attempt('test echo ran')).toBe('ran\nexit 0');
+});
+
+it.concurrent('start still observes its containers after the temporary folder was emptied', async (test) => {
+  const project = await develop(test, besideCache({}));
+  await project.shell('rm -r "$TMPDIR"/*; docker compose rm -fs cache; ../bin/clusterctl restart --timeout 1m cache');
+  test.expect(await project.attempt('test echo ran')).toMatch(takeover);
+});

@@ -3,24 +3,34 @@
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Notice } from '../../src/base/notice.ts';
 import { lenientPolicy } from '../../src/base/qualifier.ts';
 import { err, ok } from '../../src/base/result.ts';
-import { ContainerCheck } from '../../src/run/sharing/container-check.ts';
+import { ContainerCheck, type ContainerSurroundings } from '../../src/run/sharing/container-check.ts';
 import type { DevelopmentRun } from '../../src/run/sharing/development.ts';
-import { parseContainer, parseListing } from '../../src/supervisor/containers/container.ts';
+import { parseContainer, parseListing, parseVolumeStorage } from '../../src/supervisor/containers/container.ts';
 import { DockerEngine } from '../../src/supervisor/containers/docker-engine.ts';
-import { StartedContainers } from '../../src/supervisor/containers/started-containers.ts';
 import type { ProcessSpec } from '../../src/supervisor/process/spec.ts';
 
 const parent = realpathSync(mkdtempSync(join(tmpdir(), 'ctl-')));
 const root = join(parent, 'shop');
-const stateDir = join(parent, 'state');
+const stateDir = join(parent, 'tmp/state');
 mkdirSync(join(root, 'pgdata'), { recursive: true });
 writeFileSync(join(root, 'redis.conf'), '');
 symlinkSync('pgdata', join(root, 'link'));
 afterAll(() => rmSync(parent, { recursive: true }));
+
+const volumes = Object.entries({
+  'on-folder': { type: 'none', o: 'bind', device: `${root}/pgdata` },
+  'on-link': { type: 'none', o: 'rw,rbind', device: `${root}/link/` },
+  'on-root': { type: 'none', o: 'bind', device: root },
+  nfs: { type: 'nfs', o: 'addr=a,rw', device: ':/data' },
+  'same-nfs': { type: 'nfs4', o: 'soft,addr=a', device: ':/data' },
+  'other-nfs': { type: 'nfs', o: 'addr=b', device: ':/data' },
+  memory: { type: 'tmpfs', device: 'tmpfs' },
+  'more-memory': { type: 'tmpfs', device: 'tmpfs' },
+}).map(([Name, Options]) => ({ Name, Driver: 'local', Options }));
 
 interface Described {
   readonly id: string;
@@ -28,21 +38,25 @@ interface Described {
   /** As for `-v`, without the target: `pgdata`, `/srv/data` or `pgdata:ro`. */
   readonly mount?: string;
   readonly service?: string;
-  readonly dependsOn?: string;
 }
 
 /** Has the fields of both an inspection and a listing. */
-function engineJson({ id, isRunning = false, mount, service, dependsOn = '' }: Described) {
+function engineJson({ id, isRunning = false, mount, service }: Described) {
   const [source = '', mode] = mount?.split(':') ?? [];
   const typed = source.startsWith('/') ? { Type: 'bind', Source: source } : { Type: 'volume', Name: source };
   const Labels = service && {
     'com.docker.compose.project': 'shop',
     'com.docker.compose.service': service,
-    'com.docker.compose.depends_on': dependsOn,
   };
   const common = { Id: id, Mounts: mount === undefined ? [] : [{ ...typed, RW: mode !== 'ro' }] };
   return {
-    inspected: { ...common, Name: `/name-${id}`, Config: { Labels }, State: { Running: isRunning } },
+    inspected: {
+      ...common,
+      Name: `/name-${id}`,
+      Config: { Labels },
+      State: { Running: isRunning },
+      NetworkSettings: { Ports: { '5432/tcp': [{ HostIp: '', HostPort: '5433' }] } },
+    },
     listed: { ...common, Names: [`/name-${id}`], Labels, State: isRunning ? 'running' : 'exited' },
   };
 }
@@ -64,22 +78,32 @@ function testBeside(
   development: readonly DevelopmentRun[] = [],
   isEngineUp = true,
   policy = lenientPolicy,
+  more: Partial<ContainerSurroundings> = {},
 ) {
   class Engine extends DockerEngine {
     override list = async () => (isEngineUp ? ok(parseListing(all.map((one) => engineJson(one).listed))) : err('down'));
+    override volumeStorage = async () => ok(parseVolumeStorage({ Volumes: volumes }));
   }
   const warnings: string[] = [];
   const check = new ContainerCheck({
     procfile: join(root, 'Procfile'),
     stateDir,
+    isStateDirNew: true,
+    services: () => [],
     development: async () => development,
     policy,
     report: ({ text }) => warnings.push(text),
+    ...more,
   });
-  const request = (verb: string, described: Described, shareData = false): Promise<Notice | null> => {
+  const request = (verb: string, described: Described, shareData = false, flags = {}): Promise<Notice | null> => {
     const container = parseContainer(engineJson(described).inspected);
     if (container === null) throw new Error(`${described.id} is not an id`);
-    return check.refusalOf({ entry: 'db', shareData } as ProcessSpec, { verb, container, engine: new Engine('') });
+    return check.refusalOf({ entry: 'db', shareData } as ProcessSpec, {
+      verb,
+      container,
+      engine: new Engine(''),
+      ...flags,
+    });
   };
   return { request, warnings };
 }
@@ -92,6 +116,15 @@ describe('a container beside a running one', () => {
     ['a link to that folder', `${root}/link`, `${root}/pgdata`, true],
     ['a folder within that of the other', `${root}/pgdata/wal`, `${root}/pgdata`, true],
     ['a folder around that of the other', `${root}/pgdata`, `${root}/pgdata/wal`, true],
+    ['two volumes on one folder', 'on-folder', 'on-link', true],
+    ['a volume on the folder of the other', 'on-folder', `${root}/pgdata`, true],
+    ['a folder within the volume of the other', `${root}/pgdata/wal`, 'on-link', true],
+    ['two volumes on one NFS export', 'nfs', 'same-nfs', true],
+    ['volumes on the exports of two servers', 'nfs', 'other-nfs', false],
+    ['two volumes in memory', 'memory', 'more-memory', false],
+    ["a volume on the project's root", 'on-root', 'on-root', false],
+    ['the new state folder, while the other has the temporary folder', `${stateDir}/db`, join(parent, 'tmp'), false],
+    ['a folder beside the new state folder', join(parent, 'tmp/db'), join(parent, 'tmp'), true],
     ['two volumes', 'test', 'pgdata', false],
     ['a read-only mount', 'pgdata:ro', 'pgdata', false],
     ["the project's root", root, root, false],
@@ -128,6 +161,24 @@ describe('a container beside a running one', () => {
     expect(await request('start', inState)).toContain('name-b');
   });
 
+  it('is refused if the other has a parent of a state folder that is not new', async () => {
+    const inState = { id: 'a', mount: `${stateDir}/db` };
+    const all = [inState, { id: 'b', isRunning: true, mount: join(parent, 'tmp') }];
+    const { request } = testBeside(all, [], true, lenientPolicy, { isStateDirNew: false });
+    expect(await request('start', inState)).toContain('name-b');
+  });
+
+  it('is refused if the other spells the folder in another case, on a file system that ignores the case', async () => {
+    const { native } = realpathSync;
+    const spy = vi
+      .spyOn(realpathSync, 'native')
+      .mockImplementation((path) => native(`${path}`.replace('PGDATA', 'pgdata')));
+    onTestFinished(() => spy.mockRestore());
+    const inFolder = { id: 'a', mount: `${root}/PGDATA` };
+    const { request } = testBeside([inFolder, { id: 'b', isRunning: true, mount: `${root}/pgdata` }]);
+    expect(await request('start', inFolder)).toContain('name-b');
+  });
+
   it('is refused if the engine does not list its containers', async () => {
     expect(await testBeside([own], [], false).request('start', own)).toContain('cannot tell');
   });
@@ -144,6 +195,31 @@ describe('a running container', () => {
       expect(refusal).not.toContain('shareData');
     },
   );
+
+  it('of start may be a dependency only at the address of a declared service, and is not stopped even then', async () => {
+    const declaring = (port: number) =>
+      testBeside([running], [holding('b')], true, lenientPolicy, {
+        services: () => [{ addresses: [{ host: 'localhost', port }] }],
+      });
+    expect(await declaring(5432).request('depend', running)).toMatch(
+      /would depend on.*--no-deps.*db: "localhost:5433"/s,
+    );
+    expect(await declaring(5432).request('depend', running, false, { isGuessed: true })).toMatch(
+      /may depend on.*has not told/s,
+    );
+    const { request } = declaring(5433);
+    expect(await request('depend', running)).toBeNull();
+    for (const verb of ['use', 'stop', 'remove']) expect(await request(verb, running)).toContain('would take over');
+  });
+
+  it('is safe from a command such as `compose down` only if start has it', async () => {
+    const flags = { isOfStopCommand: true };
+    expect(await testBeside([running], [holding('b')]).request('stop', running, false, flags)).toContain(
+      'its command would stop',
+    );
+    const { request, warnings } = testBeside([running], [holding('e')]);
+    expect([await request('stop', running, false, flags), warnings]).toEqual([null, []]);
+  });
 
   it.each(['logs', 'wait', 'start'])('of start gets %s, which changes nothing', async (verb) => {
     expect(await testBeside([running], [holding('b')]).request(verb, running)).toBeNull();
@@ -169,22 +245,4 @@ describe('a running container', () => {
       'cannot tell what it uses',
     );
   });
-});
-
-it.each<[string, readonly string[]]>([
-  ['up -d web', ['a', 'b']],
-  ['up db', ['b']],
-  ['up -d', ['a', 'b', 'c']],
-  ['run --rm migrate', []],
-])('compose %s holds the services that it has found running', (line, ids) => {
-  const all = [
-    { id: 'a', isRunning: true, service: 'web', dependsOn: 'db:service_started:false' },
-    { id: 'b', isRunning: true, service: 'db' },
-    { id: 'c', isRunning: true, service: 'testdb' },
-    { id: 'd', service: 'old' },
-    { id: 'e', isRunning: true },
-  ];
-  const started = new StartedContainers();
-  started.addComposeCall('shop', `compose ${line}`.split(' '));
-  expect(started.among(parseListing(all.map((one) => engineJson(one).listed))).map(({ id }) => id)).toEqual(ids);
 });

@@ -1,22 +1,35 @@
 /** Decides on each request of a test's clients about a container, while the request is held. */
 
 import { statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import type { Notice } from '../../base/notice.ts';
-import { isWithin } from '../../base/paths.ts';
+import { isWithin, movedPath } from '../../base/paths.ts';
 import { endsTest, type Qualifier, qualifier, type WarningPolicy } from '../../base/qualifier.ts';
 import { tryOr } from '../../base/try-or.ts';
+import { resolveLinks } from '../../faults/disk/folder.ts';
 import { isAlive, type ListedContainer, type Mount } from '../../supervisor/containers/container.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
-import { realPath } from '../../supervisor/control/path.ts';
+import type { FolderMove } from '../../supervisor/control/protocol.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import { holdsData, mountConflict, mountRefusal, takeoverRefusal, takeoverWarning } from './container-rules.ts';
+import { hasAddress, type Service } from '../../supervisor/services/service.ts';
+import {
+  dependencyRefusal,
+  holdsData,
+  mountConflict,
+  mountRefusal,
+  stopCommandRefusal,
+  takeoverRefusal,
+  takeoverWarning,
+} from './container-rules.ts';
 import { type DevelopmentRun, holderOf, unknownHoldingsText } from './development.ts';
 
 export interface ContainerSurroundings {
   /** The Procfile of the test, or null. */
   readonly procfile: string | null;
   readonly stateDir: string;
+  /** Whether the state folder was missing or empty before the test. */
+  readonly isStateDirNew: boolean;
+  services(): readonly Pick<Service, 'addresses'>[];
   /** Resolves to the runs of `start` as they are now. */
   development(): Promise<readonly DevelopmentRun[]>;
   readonly policy: WarningPolicy;
@@ -44,12 +57,13 @@ export class ContainerCheck {
     const runs = await this.#around.development();
     const holder = holderOf(runs, ({ containers }) => containers.includes(id));
     if (holder !== null)
-      return takeoverRefusal(spec.entry, name, `which ${holder.name} of clusterctl start (process ${holder.pid}) uses`);
+      return this.#refusalFor(spec, request, `which ${holder.name} of clusterctl start (process ${holder.pid}) uses`);
 
-    if (verb === 'use') return null;
+    if (verb === 'use' || verb === 'depend') return null;
     if (isAlive(container)) {
       const unknown = unknownHoldingsText(runs);
-      if (unknown !== null) return takeoverRefusal(spec.entry, name, `which may be that of development; ${unknown}`);
+      if (unknown !== null) return this.#refusalFor(spec, request, `which may be that of development; ${unknown}`);
+      if (request.isOfStopCommand === true) return null;
       const takeover = qualifier('taken-over', takeoverWarning(spec.entry, name));
       if (endsTest(takeover, this.#around.policy)) return takeover;
       this.#around.report(takeover);
@@ -65,6 +79,17 @@ export class ContainerCheck {
     return refusal;
   }
 
+  /** Returns the refusal of a request about a container of development, or null. `holder` says whose the container is. */
+  #refusalFor({ entry }: ProcessSpec, request: ContainerRequest, holder: string): string | null {
+    const { verb, container, isGuessed = false } = request;
+    if (request.isOfStopCommand === true) return stopCommandRefusal(entry, verb, container.name, holder);
+    if (verb !== 'depend') return takeoverRefusal(entry, container.name, holder);
+    const isDeclared = container.published.some((address) =>
+      this.#around.services().some((service) => hasAddress(service, address)),
+    );
+    return isDeclared ? null : dependencyRefusal(entry, container, holder, isGuessed);
+  }
+
   async #mountRefusal(
     { entry }: ProcessSpec,
     { container, engine }: ContainerRequest,
@@ -72,22 +97,35 @@ export class ContainerCheck {
   ): Promise<string | null> {
     const { volumes, anonymousVolumes, folders } = container;
     if (volumes.length + anonymousVolumes.length + folders.length === 0) return null;
-    const listing = await engine.list();
-    if (!listing.ok) return `${entry}: cannot tell whether a running container has its volumes: ${listing.error}`;
+    const [listing, storage] = await Promise.all([engine.list(), engine.volumeStorage()]);
+    const unknown = (error: string) => `${entry}: cannot tell whether a running container has its volumes: ${error}`;
+    if (!listing.ok) return unknown(listing.error);
+    if (!storage.ok) return unknown(storage.error);
 
-    const stateDir = realPath(this.#around.stateDir);
+    const stateDir = resolveLinks(this.#around.stateDir);
+    const realMounts = (mounts: readonly Mount[], move?: FolderMove): readonly Mount[] =>
+      dataMounts(
+        mounts
+          .map((mount) => ({ ...mount, ...(mount.type === 'volume' && storage.value.get(mount.name)) }))
+          .map((mount) => ({ ...mount, name: movedPath(mount.name, move) })),
+      );
     const withData = (other: ListedContainer): ListedContainer => {
+      const run = runs.find((candidate) => holderOf([candidate], ({ containers }) => containers.includes(other.id)));
       // A step or a command of the test may have started a container on the state folder.
-      const isOfDevelopment = holderOf(runs, ({ containers }) => containers.includes(other.id)) !== null;
-      const mounts = dataMounts(other.mounts).filter(
-        ({ type, name }) => type === 'volume' || isOfDevelopment || !isWithin(stateDir, name),
+      const mounts = realMounts(other.mounts, run?.moved).filter(
+        ({ type, name }) => type === 'volume' || run !== undefined || !isWithin(stateDir, name),
       );
       return { ...other, mounts };
     };
     const others = listing.value.filter(({ id, isAlive }) => isAlive && !this.#own.has(id)).map(withData);
-    const own = dataMounts(listing.value.find(({ id }) => id === container.id)?.mounts ?? []);
+    const own = realMounts(listing.value.find(({ id }) => id === container.id)?.mounts ?? []);
 
-    const conflict = mountConflict(own, others, projectRoots(this.#around.procfile));
+    const conflict = mountConflict(
+      own,
+      others,
+      projectRoots(this.#around.procfile),
+      this.#around.isStateDirNew ? stateDir : null,
+    );
     return conflict && mountRefusal(entry, conflict);
   }
 }
@@ -98,15 +136,15 @@ export function isExclusive(mount: Mount, procfile: string | null): boolean {
 }
 
 function projectRoots(procfile: string | null): readonly string[] {
-  return [process.cwd(), ...(procfile === null ? [] : [dirname(procfile)])].map(realPath);
+  return [process.cwd(), ...(procfile === null ? [] : [resolve(dirname(procfile))])].map(resolveLinks);
 }
 
-/** Leaves out sockets and single files, and resolves links. */
+/** Leaves out sockets and single files, and gives folders their real path, in its real case. */
 function dataMounts(mounts: readonly Mount[]): readonly Mount[] {
   // The engine creates a missing folder. The sockets of its virtual machine cannot be examined from the host.
   const isFolder = (path: string): boolean => tryOr(() => statSync(path).isDirectory(), !path.endsWith('.sock'));
   return mounts.flatMap((mount) => {
     if (mount.type === 'volume') return mount;
-    return isFolder(mount.name) ? { ...mount, name: realPath(mount.name) } : [];
+    return isFolder(mount.name) ? { ...mount, name: resolveLinks(mount.name) } : [];
   });
 }

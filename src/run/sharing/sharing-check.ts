@@ -18,6 +18,8 @@ import { answers } from '../../base/system/bind.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
+import type { ServiceMonitor } from '../../supervisor/services/monitor.ts';
+import { namesIn } from '../../supervisor/small-files.ts';
 import { procfileLocation, type RunOptions, stateDirOf } from '../options.ts';
 import type { Report } from '../report.ts';
 import { ContainerCheck } from './container-check.ts';
@@ -45,7 +47,7 @@ export class SharingCheck implements TestSurroundings {
   #ofLaterClusters: readonly string[] = [];
 
   /** `requestFolder` is a private folder of the run. Without one, calls of etcd are not observed. */
-  constructor(options: RunOptions, requestFolder: string | null, report: Report) {
+  constructor(options: RunOptions, requestFolder: string | null, services: ServiceMonitor, report: Report) {
     const procfile = options.members === null ? procfileLocation(options) : null;
     this.#isTest = options.isIsolated;
     this.#report = report;
@@ -59,6 +61,8 @@ export class SharingCheck implements TestSurroundings {
     this.#containers = new ContainerCheck({
       procfile,
       stateDir: stateDirOf(options),
+      isStateDirNew: options.isIsolated && namesIn(stateDirOf(options)).length === 0,
+      services: () => services.declared,
       development: () => askDevelopment(procfile),
       policy: this.#policy,
       report: (item) => this.reportOnce(item),
@@ -85,7 +89,7 @@ export class SharingCheck implements TestSurroundings {
     const refusal = isNew ? await this.copies.refusalOf(spec) : null;
     if (refusal !== null && spec.isManual !== true) return err(refusal);
     if (refusal !== null) this.#postponed.set(spec.name, refusal);
-    return spec.adminSocket === null ? ok({ ...admitted.value, awaitsContainer: true }) : admitted;
+    return spec.adminSocket === null ? ok({ ...admitted.value, awaitsContainer: true, screensStops: true }) : admitted;
   }
 
   /** Call this whenever a process may have started or become ready, and about once a second. */
@@ -110,7 +114,7 @@ export class SharingCheck implements TestSurroundings {
     if (refusal === null) return true;
 
     // On its stop signal, Compose also stops the dependencies that it has only used.
-    if (process.state.type === 'stopping') {
+    if (process.state.type === 'stopping' && request.isOfStopCommand !== true) {
       process.note(`container ${request.container.name} is not the test's, so its client may not ${request.verb} it`);
       return false;
     }

@@ -39,7 +39,7 @@ export class ClientFolder {
   }
 
   /** Responds to the new announcements. A client goes direct if `accepts` refuses it, or its files cannot be written. */
-  respond(accepts: (announcement: Announcement) => boolean): void {
+  respond(accepts: (announcement: Announcement, variablesPipe: string) => boolean): void {
     const names = namesIn(this.path);
     for (const name of names.filter((one) => one.endsWith(clientFiles.announcement))) {
       const announcement = parseAnnouncement(readIfThere(join(this.path, name)));
@@ -48,9 +48,11 @@ export class ClientFolder {
       tryOr(() => {
         for (const other of names) {
           const owner = Number.parseInt(other, 10);
-          if (owner === pid || (owner > 0 && !isAlive(owner))) this.#remove(other);
+          const isStale = owner === pid ? !other.endsWith(clientFiles.variables) : owner > 0 && !isAlive(owner);
+          if (isStale) this.#remove(other);
         }
-        if (accepts(announcement)) this.#accept(join(this.path, String(pid)), announcement);
+        const client = join(this.path, String(pid));
+        if (accepts(announcement, client + clientFiles.variables)) this.#accept(client, announcement);
       }, undefined);
     }
   }

@@ -20,6 +20,8 @@ export interface ClientShim {
   /** The real `docker`. */
   readonly client: string;
   readonly folder: ClientFolder;
+  /** For the clients that stop containers. It does not exist yet. */
+  readonly stopFolder: ClientFolder;
 }
 
 /** Leaves room for the rest of a socket's path, which can have 103 bytes on macOS. */
@@ -57,7 +59,9 @@ export class ClientShims {
       docker: shimScript('docker', found.client),
       ...(found.compose !== null && { 'docker-compose': shimScript('docker-compose', found.compose) }),
     });
-    return programs === null ? null : { programs, client: resolve(found.client), folder };
+    return programs === null
+      ? null
+      : { programs, client: resolve(found.client), folder, stopFolder: new ClientFolder(`${folder.path}s`) };
   }
 
   close(): void {

@@ -9,6 +9,8 @@ export interface Container extends Omit<ContainerTraits, 'isRunning' | 'hasAnony
   readonly image: string;
   /** Its Compose project and service, as `PROJECT/SERVICE`. Null if Compose has not created it. */
   readonly composeService: string | null;
+  /** Whether `compose run` has created it. `compose up` does not count such a container among those of the service. */
+  readonly isOneOff: boolean;
   /** `running` includes the delay of a restart policy. */
   readonly state: 'created' | 'running' | 'paused' | 'stopped' | 'removed';
   /** Its TCP ports on the host. Before a start or restart, those that the engine chooses are missing. */
@@ -48,7 +50,7 @@ export function parseContainer(json: JsonObject): Container | null {
     id,
     image: textOf(json['Image']),
     name: textOf(json['Name']).replace(/^\//, '') || id.slice(0, 12),
-    composeService: composeServiceIn(objectOf(config['Labels'])),
+    ...composeFactsIn(objectOf(config['Labels'])),
     state: stateOf(status),
     published: publishedIn(objectOf(isUp ? objectOf(json['NetworkSettings'])['Ports'] : host['PortBindings'])),
     hasHostNetwork: host['NetworkMode'] === 'host',
@@ -63,7 +65,7 @@ export function parseContainer(json: JsonObject): Container | null {
 }
 
 /** A container as a listing describes it. */
-export interface ListedContainer extends Pick<Container, 'id' | 'name' | 'composeService'> {
+export interface ListedContainer extends Pick<Container, 'id' | 'name' | 'composeService' | 'isOneOff'> {
   readonly isAlive: boolean;
   /** The services of its Compose project on which it depends, as `PROJECT/SERVICE`. */
   readonly composeDependencies: readonly string[];
@@ -92,7 +94,7 @@ export function parseListing(json: unknown): readonly ListedContainer[] {
       id,
       name: name?.slice(1) ?? id.slice(0, 12),
       isAlive: ['running', 'paused', 'restarting'].includes(textOf(item['State'])),
-      composeService: composeServiceIn(labels),
+      ...composeFactsIn(labels),
       composeDependencies: dependencies.map((service) => `${textOf(labels[projectLabel])}/${service}`),
       ports: listOf(item['Ports']).flatMap(({ Type, PublicPort }) =>
         Type === 'tcp' && typeof PublicPort === 'number' ? PublicPort : [],
@@ -105,11 +107,31 @@ export function parseListing(json: unknown): readonly ListedContainer[] {
   });
 }
 
+/**
+ * Parses the response to `GET /volumes`. Returns what each volume really is, unless the engine keeps its data: a folder
+ * of the host, or a volume that is named after its device, such as an NFS export.
+ */
+export function parseVolumeStorage(json: JsonObject): ReadonlyMap<string, Omit<Mount, 'isWritable'>> {
+  return new Map(
+    listOf(json['Volumes']).flatMap(({ Name, Driver, Options }): [string, Omit<Mount, 'isWritable'>][] => {
+      const [flags = '', device = ''] = ['o', 'device'].map((key) => textOf(objectOf(Options)[key]));
+      if (Driver !== 'local' || device === '') return [];
+      if (/(?:^|,)r?bind(?:,|$)/.test(flags)) return [[textOf(Name), { type: 'folder', name: device }]];
+      // The device of a tmpfs or an overlay is only a label.
+      const server = /(?:^|,)addr=([^,]*)/.exec(flags)?.[1] ?? '';
+      return device.includes('/') ? [[textOf(Name), { type: 'volume', name: `on ${server}${device}` }]] : [];
+    }),
+  );
+}
+
 export const projectLabel = 'com.docker.compose.project';
 
-function composeServiceIn(labels: JsonObject): string | null {
+function composeFactsIn(labels: JsonObject): Pick<Container, 'composeService' | 'isOneOff'> {
   const service = textOf(labels['com.docker.compose.service']);
-  return service === '' ? null : `${textOf(labels[projectLabel])}/${service}`;
+  return {
+    composeService: service === '' ? null : `${textOf(labels[projectLabel])}/${service}`,
+    isOneOff: labels['com.docker.compose.oneoff'] === 'True',
+  };
 }
 
 /** Converts the engine's seconds, of which a negative number means no timeout. Null for anything but an integer. */

@@ -14,6 +14,7 @@ import {
   type ListedContainer,
   parseContainer,
   parseListing,
+  parseVolumeStorage,
 } from './container.ts';
 
 const defaultTimeoutMs = 15_000;
@@ -49,6 +50,16 @@ export class DockerEngine {
         mounts: container.mounts.map((mount) => ({ ...mount, name: onHost(mount.name) })),
       })),
     );
+  }
+
+  /** Resolves to the volumes whose data the engine does not keep itself, by name. See `parseVolumeStorage`. */
+  async volumeStorage(): Promise<Result<ReturnType<typeof parseVolumeStorage>, string>> {
+    const response = await this.#request('GET', '/volumes');
+    if (!response.ok) return response;
+    const json = response.value.status === 200 ? parseObject(response.value.body) : null;
+    if (json === null) return err(errorOf(response.value));
+    const storage = [...parseVolumeStorage(json)];
+    return ok(new Map(storage.map(([volume, { type, name }]) => [volume, { type, name: onHost(name) }])));
   }
 
   /** Whether the container has written files outside its mounts. True if the engine does not tell. */
@@ -89,8 +100,9 @@ export class DockerEngine {
     return response.value.status < 400 ? ok(undefined) : err(errorOf(response.value));
   }
 
+  /** A `path` without a leading slash is below /containers. */
   #request(method: string, path: string, timeoutMs = defaultTimeoutMs, body = ''): Promise<Result<HttpAnswer, string>> {
-    return httpRequest(`http://localhost/containers/${path}`, {
+    return httpRequest(`http://localhost${path.startsWith('/') ? '' : '/containers/'}${path}`, {
       request: { method, headers: { 'Content-Type': 'application/json' }, body },
       signal: AbortSignal.timeout(timeoutMs),
       bodyBytesMax,

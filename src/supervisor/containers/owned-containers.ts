@@ -10,12 +10,12 @@ import { SerialQueue } from '../../base/serial-queue.ts';
 import { type Shell, standBy } from '../../base/shell.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { within } from '../../base/within.ts';
-import { type Container, isAlive, stopTimeoutMsOf } from './container.ts';
+import type { ComposeServices } from './compose-call.ts';
+import { type Container, isAlive, type ListedContainer, stopTimeoutMsOf } from './container.ts';
 import type { DockerEngine } from './docker-engine.ts';
 import type { Exchange } from './engine-socket.ts';
 import { createdId, InterruptedCreations } from './interrupted-creations.ts';
 import { Ownership } from './ownership.ts';
-import { namedByCompose } from './started-containers.ts';
 import { defaultStopTimeoutMs, type StopTimeout, StopTimeouts } from './stop-timeouts.ts';
 
 /** How long the engine may take to remove a container after its exit. Until then, its name is taken. */
@@ -42,8 +42,15 @@ export interface GracefulStop extends Grace {
 
 /** A client's request about one container. */
 export interface ContainerRequest {
-  /** The last part of the request's path, such as `start`; `remove` for DELETE; `use` if `compose up` finds it running. */
+  /**
+   * The last part of the request's path, such as `start`, or `remove` for DELETE. Compose sends no request about a
+   * container that it finds running: that is `use` for a named service, and `depend` for a dependency.
+   */
   readonly verb: string;
+  /** Compose could not be asked whether the call needs this container. */
+  readonly isGuessed?: boolean;
+  /** The client only stops or removes containers, as `compose down` does. */
+  readonly isOfStopCommand?: boolean;
   /** The container at the time of the request. */
   readonly container: Container;
   readonly engine: DockerEngine;
@@ -56,6 +63,13 @@ type Decision = 'pass' | 'start' | 'drop';
 
 const containerRequest =
   /^(?:(?:GET|POST) \/containers\/([^/]+)\/(attach|kill|logs|pause|rename|restart|start|stop|wait)|DELETE \/containers\/([^/]+))$/;
+
+/** Returns the id or the name of the container that a request is about, with the verb. Null for other requests. */
+export function targetOf({ method, path }: Exchange): { readonly reference: string; readonly verb: string } | null {
+  const [, target, verb = 'remove', removed] = containerRequest.exec(`${method} ${path}`) ?? [];
+  const reference = target ?? removed;
+  return reference === undefined ? null : { reference, verb };
+}
 
 export class OwnedContainers {
   readonly engine: DockerEngine;
@@ -111,29 +125,31 @@ export class OwnedContainers {
    * waits only for others about its container: Compose misses an exit if it subscribes to events after it.
    */
   async onRequest(exchange: Exchange): Promise<boolean> {
-    const { method, path, isByCompose } = exchange;
+    const { path, isByCompose } = exchange;
     if (this.#isKilled) return false;
     this.#interrupted.onRequest(exchange);
     if (path === '/events' && isByCompose) void this.#followCompose(exchange);
     if (path === '/containers/create') this.#created.push(exchange.responded.then(createdId));
-    const [, target, verb = 'remove', removed] = containerRequest.exec(`${method} ${path}`) ?? [];
-    const reference = target ?? removed;
-    if (reference === undefined) return true;
-    const admitted = this.#admit(reference, verb, exchange);
+    const target = targetOf(exchange);
+    if (target === null) return true;
+    const admitted = this.#admit(target.reference, target.verb, exchange);
     this.#undecided.add(admitted);
     return admitted.finally(() => this.#undecided.delete(admitted));
   }
 
   /**
-   * Call this when Compose lists a project. Resolves to false if the request must be dropped: `up --detach` sends no request
-   * about a running container, but its entry would then stand for that container.
+   * Call this when Compose lists a project in order to start these services. Resolves to false if the request must be
+   * dropped: Compose sends no request about the `running` containers of the project, but its entry would rely on them.
    */
-  async admitsComposeUp(project: string, words: readonly string[]): Promise<boolean> {
-    const listing = words.includes('up') ? await this.engine.list() : null;
-    for (const { id, isAlive } of listing?.ok ? namedByCompose(project, words, listing.value) : []) {
-      const inspected = isAlive && !this.#containers.has(id) ? await this.engine.inspect(id) : null;
+  async admitsRunning(running: readonly ListedContainer[], services: ComposeServices): Promise<boolean> {
+    const { named, dependencies, isGuessed } = services;
+    for (const { id, composeService } of running) {
+      const service = composeService?.split('/')[1] ?? '';
+      const verb = named.includes(service) ? 'use' : dependencies.includes(service) ? 'depend' : null;
+      const inspected = verb !== null && !this.#containers.has(id) ? await this.engine.inspect(id) : null;
       const container = inspected?.ok ? inspected.value : null;
-      if (container !== null && !(await this.#screen({ verb: 'use', container, engine: this.engine }))) return false;
+      if (verb === null || container === null) continue;
+      if (!(await this.#screen({ verb, container, engine: this.engine, isGuessed }))) return false;
     }
     return true;
   }

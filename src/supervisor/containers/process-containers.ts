@@ -5,15 +5,18 @@ import { pollUntil } from '../../base/poll-until.ts';
 import { system } from '../../base/system/system.ts';
 import { hasDaemon, type ProcessSpec } from '../process/spec.ts';
 import { clientActivity, usesContainers } from '../ready/container-command.ts';
+import { removeIfThere } from '../small-files.ts';
 import type { ClientShim, ClientShims } from './client-shims.ts';
+import { ComposeClient } from './compose-services.ts';
 import { listedProject } from './compose-turns.ts';
 import { type Container, isAlive, traitsOf } from './container.ts';
 import { type FileLoss, hasOwnStorage, isReplacedWithoutFiles } from './container-data.ts';
 import { DockerEngine } from './docker-engine.ts';
 import { EngineSocket } from './engine-socket.ts';
 import { type ContainerRequest, OwnedContainers, type RequestScreen } from './owned-containers.ts';
-import { type Announcement, clientFolderVariable } from './shim-script.ts';
+import { type Announcement, clientFolderVariable, stopFolderVariable } from './shim-script.ts';
 import { StartedContainers } from './started-containers.ts';
+import { StopScreen } from './stop-screen.ts';
 
 /** A client that has sent no request for this long is not about to start a container. */
 const quietMs = 1_500;
@@ -24,10 +27,10 @@ export const clientStartTimeoutMs = 15_000;
 export class ProcessContainers {
   readonly started = new StartedContainers();
   readonly #screen: RequestScreen;
-  /** The arguments of the Compose client that has last announced that it creates a project. */
-  #composeWords: readonly string[] | null = null;
-  /** Only the first listing of that client is held for a check, so that later ones are not delayed. */
-  #isComposeCallNew = false;
+  /** The Compose clients that start services, and have yet to list their project. Only that first listing is held for a check. */
+  readonly #composeClients: ComposeClient[] = [];
+  /** Null unless the process belongs to a test. */
+  #stopScreen: StopScreen | null = null;
   readonly #shims: ClientShims;
   readonly #tag: string;
   readonly #onChanged: () => void;
@@ -80,44 +83,74 @@ export class ProcessContainers {
   }
 
   /** Call this before an instance starts. Returns its environment with the shims, if it needs them. */
-  begin(env: EnvironmentVariables, isObserved: boolean): EnvironmentVariables {
+  begin(env: EnvironmentVariables, isObserved: boolean, screensStops = false): EnvironmentVariables {
     this.#owned = null;
-    this.#composeWords = null;
     this.#lastActiveMs = performance.now();
-    const path = env['PATH'] ?? '';
-    this.#shim = isObserved ? this.#shims.for(this.#tag, path) : null;
+    this.#shim = isObserved ? this.#shims.for(this.#tag, env['PATH'] ?? '') : null;
     if (this.#shim === null) return env;
-    const { programs, folder } = this.#shim;
-    this.#socket?.renew();
+    const { folder, stopFolder } = this.#shim;
     this.#socket ??= new EngineSocket(folder.socket, {
       upstream: () => this.#connect()?.engine.socket ?? null,
       onRequest: async (exchange) => {
         const owned = this.#owned;
         const project = listedProject(exchange);
-        const words = this.#composeWords;
-        if (project !== null && words !== null) {
-          this.started.addComposeCall(project, words);
-          const isFirst = this.#isComposeCallNew;
-          this.#isComposeCallNew = false;
-          if (isFirst && (await owned?.admitsComposeUp(project, words)) === false) return false;
-        }
+        if (project !== null && owned !== null && !(await this.#admitsListing(project, owned))) return false;
         await this.#shims.composeTurns.admit(this.#tag, exchange);
         this.#lastActiveMs = performance.now();
         return (await owned?.onRequest(exchange)) ?? false;
       },
     });
-    return { ...env, PATH: programs + delimiter + path, [clientFolderVariable]: folder.path };
+    if (screensStops && stopFolder.create()) this.#stopScreen ??= new StopScreen(stopFolder, this.#screen);
+    this.renewSockets();
+    return { ...this.#withShims(env, this.#shim), [clientFolderVariable]: folder.path };
+  }
+
+  /** Returns the environment for the stop command of the running instance. In a test, the command cannot stop development. */
+  stopEnvironment(env: EnvironmentVariables): EnvironmentVariables {
+    return this.#shim === null || this.#stopScreen === null ? env : this.#withShims(env, this.#shim);
+  }
+
+  /** A `start` within a test must not inherit the test's screen, which would keep that run from stopping its own containers. */
+  #withShims(env: EnvironmentVariables, { programs }: ClientShim): EnvironmentVariables {
+    const path = programs + delimiter + (env['PATH'] ?? '');
+    return { ...env, PATH: path, [stopFolderVariable]: this.#stopScreen?.folder.path };
   }
 
   /** Call this regularly. Without its socket, which a cleaner may delete, a client of the running instance would go unobserved. */
   renewSockets(): void {
-    if (this.#shim?.folder.create() === true) this.#socket?.renew();
+    if (this.#shim?.folder.create() !== true) return;
+    this.#socket?.renew();
+    this.#stopScreen?.renew();
   }
 
-  /** Call this when the instance is over. Resolves when the next one may start. */
+  /** Call this when the instance is over. Resolves when the next instance may start. */
   async end(): Promise<void> {
     this.#shim = null;
+    for (const client of this.#composeClients.splice(0)) client.close();
     await this.#owned?.end();
+  }
+
+  /** Compose is asked only if the project has running containers. About any other container, its client sends a request. */
+  async #admitsListing(project: string, owned: OwnedContainers): Promise<boolean> {
+    // The listing does not show whose it is, so clients that run at once take one listing each.
+    const clients = this.#composeClients;
+    while (clients[0]?.isRunning === false) clients.shift()?.close();
+    const client = clients.shift();
+    if (client === undefined) return true;
+    try {
+      this.started.addComposeCall(project, []);
+      const listing = await owned.engine.list();
+      const all = listing.ok ? listing.value : [];
+      const running = all.filter(
+        ({ isAlive, isOneOff, composeService }) => isAlive && !isOneOff && composeService?.startsWith(`${project}/`),
+      );
+      if (running.length === 0) return true;
+      const services = await client.services(project, all);
+      this.started.addComposeCall(project, [...services.named, ...services.dependencies]);
+      return await owned.admitsRunning(running, services);
+    } finally {
+      client.close();
+    }
   }
 
   /** Waits while a client of the instance may be about to start a container. Without a ready check, nothing else does. */
@@ -166,16 +199,18 @@ export class ProcessContainers {
 
   close(): void {
     this.#socket?.close();
+    this.#stopScreen?.close();
   }
 
   #connect(): OwnedContainers | null {
     const shim = this.#shim;
-    shim?.folder.respond((announcement) => this.#accepts(announcement, shim));
+    shim?.folder.respond((announcement, pipe) => this.#accepts(announcement, pipe, shim));
     return shim === null ? null : this.#owned;
   }
 
   /** An instance has the containers of one engine, which its first client names. */
-  #accepts({ engine, createsProject, words }: Announcement, { client }: ClientShim): boolean {
+  #accepts(announcement: Announcement, variablesPipe: string, { client }: ClientShim): boolean {
+    const { engine, createsProject, composeCall } = announcement;
     if (this.#owned === null) {
       this.engine = new DockerEngine(engine);
       const onChanged = (): void => {
@@ -186,16 +221,15 @@ export class ProcessContainers {
       this.#owned = owned;
     }
     if (this.#owned.engine.socket !== engine) return false;
-    if (!createsProject) return true;
-    this.#shims.composeTurns.expect(this.#tag);
-    this.#composeWords = words;
-    this.#isComposeCallNew = true;
+    if (createsProject) this.#shims.composeTurns.expect(this.#tag);
+    if (composeCall === null) removeIfThere(variablesPipe);
+    else this.#composeClients.push(new ComposeClient(announcement, composeCall, variablesPipe));
     return true;
   }
 
   async #admits(request: ContainerRequest): Promise<boolean> {
     if (!(await this.#screen(request))) return false;
-    if (request.verb === 'start' || request.verb === 'restart') this.started.add(request.container.id);
+    if (request.verb === 'start' || request.verb === 'restart') this.started.add(request.container);
     return true;
   }
 }

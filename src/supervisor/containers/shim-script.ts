@@ -1,10 +1,14 @@
 /** The script that stands in for `docker` and `docker-compose`. It is the same for all runs with that client. Pure. */
 import { leaveShimFolder } from '../process/shims.ts';
+import { type ComposeCall, parseComposeCall } from './compose-call.ts';
 
 export type ClientProgram = 'docker' | 'docker-compose';
 
 /** Names the folder of a process's socket. Without it, a shim runs the client directly. */
 export const clientFolderVariable = 'CLUSTERCTL_DOCKER';
+
+/** The same for clients that stop or remove containers (stop-screen.ts). Only a test sets this variable. */
+export const stopFolderVariable = 'CLUSTERCTL_DOCKER_STOPS';
 
 /** The Compose project that a probe lists. It never has a container. */
 export const probeProject = 'clusterctl-probe';
@@ -20,6 +24,8 @@ export const clientFiles = {
   announcement: '.announcement',
   /** The supervisor's response. It is empty, or has the DOCKER_HOST for a client that has none. */
   acceptance: '.acceptance',
+  /** The named pipe into which the shim of an accepted Compose client writes its variables, unless the supervisor has removed the pipe. */
+  variables: '.variables',
   /** The BUILDX_CONFIG of an accepted client that can build. */
   buildxStore: '.buildx',
 } as const;
@@ -33,16 +39,21 @@ export interface Announcement {
   readonly engine: string;
   /** The folder in which buildx keeps the user's builders. */
   readonly buildxStore: string;
-  /** The client's arguments, split at blanks. They may hold secrets. */
-  readonly words: readonly string[];
+  /** `docker` or `docker-compose`. */
+  readonly program: string;
+  readonly cwd: string;
+  /** Null unless the client is Compose, and starts services. */
+  readonly composeCall: ComposeCall | null;
 }
 
 /** Returns null if the shim has not written all of it yet. */
 export function parseAnnouncement(text: string): Announcement | null {
-  const [command = '', context = '', engine = '', buildxStore = '', line = '', rest] = text.split('\0');
-  if (rest === undefined) return null;
+  const [command = '', context = '', engine = '', buildxStore = '', program = '', cwd = '', at, count, ...words] =
+    text.split('\0');
+  if (words.length !== Number(count) + 1) return null;
+  const composeCall = command.startsWith('compose ') ? parseComposeCall(words.slice(0, -1), Number(at)) : null;
   const createsProject = /^compose (?:up|run|watch|create)$/.test(command);
-  return { createsProject, context, engine, buildxStore, words: line.split(' ') };
+  return { createsProject, context, engine, buildxStore, program, cwd, composeCall };
 }
 
 /** Each fails unless the program reaches the engine through the socket. Compose has no simpler command in all versions. */
@@ -53,18 +64,18 @@ const probes: Readonly<Record<ClientProgram, string>> = {
 };
 
 /**
- * The script leads a client to the socket only if its subcommand can start or follow a container or takes a turn, its flags choose no
+ * The script leads a client to the socket only if its subcommand can start or follow a container, takes a turn, or in a test stops a container, its flags choose no
  * engine, its context has a unix socket, and a probe has passed through. Every other client costs no further process.
  * A subcommand that is misread leaves the client unobserved, so that faults are refused. `found` is the path of the real program.
  */
 export function shimScript(program: ClientProgram, found: string): string {
-  const { socket, called, unreachable, announcement, acceptance, buildxStore } = clientFiles;
+  const { socket, called, unreachable, announcement, acceptance, variables, buildxStore } = clientFiles;
   const script = `__folder=\${${clientFolderVariable}-} __command=${program === 'docker' ? '' : "'compose '"}
-__socket=unix://$__folder/${socket} __client=$__folder/$$
 
 __follows() {
-  __skip=
+  __skip= __at=-1
   for __word; do
+    __at=$((__at + 1))
     case $__skip$__word in
       skip:*) __skip= ;;
       -H* | --host | --host=* | -c* | --context | --context=* | --config | --config=* | --tls*) return 1 ;;
@@ -74,6 +85,7 @@ __follows() {
       compose) __command='compose ' ;;
       create) [ -n "$__command" ] && __command=$__command$__word; return ;;
       run | up | start | attach | logs | wait | watch) __command=$__command$__word && return ;;
+      down | stop | kill | rm | restart | pause) __folder=\${${stopFolderVariable}-} __command=$__word && return ;;
       *) return 1 ;;
     esac
   done
@@ -81,18 +93,22 @@ __follows() {
 }
 
 __connects() {
+  [ -n "$__folder" ] || return
+  __socket=unix://$__folder/${socket} __client=$__folder/$$
   __found=$(docker context inspect --format '{{.Name}} {{.Endpoints.docker.Host}}' </dev/null) || return
   __engine=\${__found#* unix://}
   [ -S "$__engine" ] && [ -w "$__engine" ] || return
   __store=\${BUILDX_CONFIG:-\${DOCKER_CONFIG:-$HOME/.docker}/buildx}
   case $__store in /*) ;; *) __store=$PWD/$__store ;; esac
-  printf '%s\\000' "$__command" "\${__found%% *}" "$__engine" "$__store" "$*" >"$__client${announcement}" || return
+  case $__command in 'compose up' | 'compose run' | 'compose start' | 'compose watch') command -p mkfifo -m 600 "$__client${variables}" ;; esac
+  printf '%s\\000' "$__command" "\${__found%% *}" "$__engine" "$__store" ${program} "$PWD" "$__at" $# "$@" >"$__client${announcement}" || return
   ${probes[program]} && { [ -e "$__client${acceptance}" ]; return; }
   mv -f "$__client${announcement}" "$__folder/${unreachable}"
   return 1
 }
 
-if { [ -n "$__folder" ] && true >"$__folder/${called}" && __follows "$@" && __connects "$@"; } >/dev/null 2>&1; then
+if { { [ -z "$__folder" ] || true >"$__folder/${called}"; } && __follows "$@" && __connects "$@"; } >/dev/null 2>&1; then
+  [ ! -p "$__client${variables}" ] || { export -p; printf '\\000'; } 1<>"$__client${variables}"
   [ ! -d "$__client${buildxStore}" ] || export BUILDX_CONFIG="$__client${buildxStore}"
   if read -r __host <"$__client${acceptance}"; then export DOCKER_HOST="$__host"; fi
   exec ${program} --host "$__socket" "$@"

@@ -23,7 +23,7 @@ const lastStopMs = 1_000;
 
 export interface DaemonInstance {
   readonly spec: ProcessSpec;
-  /** The environment with the tag of the instance. */
+  /** The environment of the stop command, with the tag of the instance. */
   readonly env: ProcessSpec['env'];
   readonly group: ProcessGroup;
   readonly log: LogChannel;

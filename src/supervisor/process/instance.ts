@@ -108,7 +108,12 @@ export class Instance {
     const group =
       inProcess !== undefined
         ? new InProcessGroup(inProcess, spec.command, env)
-        : startGroup(spec, containers.begin(env, observeContainers && adminSocket === null), streams, onFailure);
+        : startGroup(
+            spec,
+            containers.begin(env, observeContainers && adminSocket === null, spec.screensStops),
+            streams,
+            onFailure,
+          );
     if (group === null) return null;
     this.group = group;
     this.#led = group;
@@ -139,7 +144,11 @@ export class Instance {
       feed({ type: 'exited', exit });
     };
     if (!hasDaemon(spec)) group.onExit(onOver);
-    else this.daemon = new Daemon({ spec, env, group, log, stalePidFile }, { ...events, onOver });
+    else
+      this.daemon = new Daemon(
+        { spec, env: containers.stopEnvironment(env), group, log, stalePidFile },
+        { ...events, onOver },
+      );
     return env;
   }
 

@@ -59,6 +59,8 @@ export interface ProcessSpec extends CopiedSettings {
   readonly ready: ReadyCheck;
   /** Present if it is not ready while its client is still starting a container, whatever its check says. */
   readonly awaitsContainer?: true;
+  /** Whether clients that stop or remove containers are observed too, also those of its stop command. Set in tests. */
+  readonly screensStops?: true;
   /** Variables that have other values for its ready check. */
   readonly readyEnv?: EnvironmentVariables;
   /** The names of the processes that must be ready before it starts. */
