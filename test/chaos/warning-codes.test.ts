@@ -173,6 +173,7 @@ const producers: Readonly<Record<string, string>> = {
   'run/container-check': 'taken-over',
   'run/env-rules': 'literal-reference ignored-env-text',
   'run/rereading.slow': 'empty-pipe',
+  'run/folder-watch': 'lost-folder',
   'run/qualifier-causes':
     'changes-data bypassed-cluster port-in-use other-run ignored-file procfile-line env-line unset-variable ' +
     'ignored-setting missing-program missing-member not-saved no-control no-tracer http-proxy relay-error no-tap ' +

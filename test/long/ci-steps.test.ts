@@ -65,6 +65,7 @@ async function run(one: string, files: Readonly<Record<string, string>>) {
 
 /** Returns a test file that records each of its runs in the file `runs`, and throws in the first `failures`. */
 const recording = (name: string, failures = 0, message = 'not yet') => `import fs from 'node:fs';
+import { needsGit } from '../support/git.ts';
   it('works', () => {
     fs.appendFileSync('runs', '${name} ');
     if (fs.readFileSync('runs', 'utf8').split('${name}').length <= ${failures + 1}) throw new Error('${message}');
@@ -330,7 +331,8 @@ it('fails for a file that exceeds the budget, counts a retried file once, and pa
   expect((await script('--failed')).exitCode).toBe(0);
 });
 
-it('leaves out the suites of the member whose inputs have not changed since the base', async () => {
+it('leaves out the suites of the member whose inputs have not changed since the base', async (test) => {
+  needsGit(test);
   writeScript(
     { seeds: 'gate seeds true', other: 'gate other true' },
     {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { runPage } from '../manual/run-page.ts';
+import { needsGit } from '../support/git.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/until.ts';
 
@@ -19,7 +20,8 @@ function temporaryFolder(): string {
 
 it('a client that repeats its request', () => runPage(recipe('client-retry')), 300_000);
 
-it('git worktrees', async () => {
+it('git worktrees', async (test) => {
+  needsGit(test);
   const commit =
     'git init -q && git add Procfile clusterctl.yaml && git -c user.name=t -c user.email=t@example.com commit -qm t';
   await runPage(recipe('worktrees'), { PAGE_SET_UP: commit });

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { project } from '../e2e/supervisor-project.ts';
+import { needsGit } from '../support/git.ts';
 
 const here = project();
 
@@ -13,7 +14,8 @@ function ticksOf(pid: number | undefined): number {
   return Number(user) + Number(system);
 }
 
-it('is idle beside 50,000 files, and restarts once for a checkout that changes 5,000', async () => {
+it('is idle beside 50,000 files, and restarts once for a checkout that changes 5,000', async (test) => {
+  needsGit(test);
   const files = (step: number, text: string) =>
     Object.fromEntries(
       Array.from({ length: 50_000 / step }, (_, at) => [`src/${(at * step) % 2_003}/${at * step}.ts`, text]),

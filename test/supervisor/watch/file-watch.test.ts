@@ -8,6 +8,7 @@ import { deferred } from '../../../src/base/deferred.ts';
 import { FileTree, type TreeOptions } from '../../../src/supervisor/watch/file-tree.ts';
 import { watchFiles } from '../../../src/supervisor/watch/file-watch.ts';
 import { WatchedPaths } from '../../../src/supervisor/watch/watched-paths.ts';
+import { needsGit } from '../../support/git.ts';
 
 /** Files share their modules, so vi.mock() would reach other tests. */
 function spyOn(name: 'existsSync' | 'lstatSync' | 'readdirSync' | 'watch') {
@@ -317,9 +318,10 @@ it('takes no old file for a change if a burst has brought new ignore rules', asy
   expect(changed).not.toContain('lib/old.js');
 });
 
-it.each(['config/git/ignore', 'chosen'])(
+it.for(['config/git/ignore', 'chosen'])(
   "leaves out what the user's %s ignores, unless a pattern names it",
-  async (rules) => {
+  async (rules, test) => {
+    needsGit(test);
     const { at, write } = project('app/.idea/a.xml', 'app/a.js', 'app/.env', 'app/b/.envrc', 'gitconfig');
     write(rules, '.idea/\n.env*');
     vi.stubEnv('XDG_CONFIG_HOME', at('config'));

@@ -3,10 +3,13 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { WatchedPaths } from '../../../src/supervisor/watch/watched-paths.ts';
+import { needsGit } from '../../support/git.ts';
 
 const globalFile = '../config/git/ignore';
+
+beforeEach((test) => needsGit(test));
 
 function project(files: Readonly<Record<string, string>>) {
   const root = mkdtempSync(join(tmpdir(), 'ctl-ignore-'));
