@@ -12,12 +12,13 @@ import { runVariable } from '../run/variables.ts';
 import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
 import { awaitRenewals } from '../supervisor/control/living-runs.ts';
 import { type Origin, originAt, readOrigins, socketsOf } from '../supervisor/control/origin.ts';
-import { controlFolder, filesIn, type Source, sourceText } from '../supervisor/control/path.ts';
+import { controlFolder, filesIn, formerSource, type Source, sourceText } from '../supervisor/control/path.ts';
 import type { AnyRequest, ControlReply, ProcessStatus, RunStatus } from '../supervisor/control/protocol.ts';
 import { readToken, tokenBeside } from '../supervisor/control/token.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
 import { complain } from './complain.ts';
 import type { Values } from './flags.ts';
+import { linkOf } from './former-link.ts';
 import { projectFolder } from './project-folder.ts';
 import { settingsFiles } from './read-settings.ts';
 import { runOptions } from './run-options.ts';
@@ -99,7 +100,12 @@ async function search(flags: TargetValues): Promise<Search> {
   if (here !== null) return { type: 'found', target: here };
   const several = await severalRunsProblem(flags);
   if (several !== null) return missing(several);
-  if (await mayRun(flags)) return missing(notResponding);
+  // Without a note, only the run itself has told that it belongs to another checkout.
+  const unnoted = sourcesHere(flags)
+    .flatMap(socketsOf)
+    .filter((socket) => originAt(socket) === null);
+  const isForeign = (await Promise.all(unnoted.map(targetAt))).some((target) => target?.link !== undefined);
+  if (!isForeign && (await mayRun(flags))) return missing(notResponding);
   const sockets = filesIn(folder.value, '.sock').filter((file) =>
     lstatSync(file, { throwIfNoEntry: false })?.isSocket(),
   );
@@ -190,7 +196,10 @@ export function pastSourcesHere(flags: RunName): Source[] {
 export async function mayRun(flags: TargetValues): Promise<boolean> {
   const tcp = flags['control-tcp'];
   if (tcp !== null) return mayListen(tcp);
-  return (await anyListens(sourcesHere(flags))) || (await livingOrigins(flags)).length > 0;
+  if ((await anyListens(sourcesHere(flags))) || (await livingOrigins(flags)).length > 0) return true;
+  // A suspended run cannot replace a deleted socket.
+  const meant = sourcesHere(flags).map(sourceText);
+  return (await awaitRenewals()).some(({ source }) => meant.includes(sourceText(source)));
 }
 
 /** Whether a supervisor has the socket of one of these sources, even if it does not respond. */
@@ -200,20 +209,23 @@ export async function anyListens(sources: readonly Source[]): Promise<boolean> {
 
 /** Returns the supervisor of exactly this source, or null if none responds. */
 export async function findRunOf(source: Source): Promise<ControlTarget | null> {
-  for (const socket of socketsOf(source)) {
+  const own = socketsOf(source);
+  const former = formerSource(source);
+  const unnoted = (former === null ? [] : socketsOf(former)).filter((socket) => originAt(socket) === null);
+  for (const socket of [...own, ...unnoted]) {
     const target = await targetAt(socket);
-    if (target !== null) return target;
+    if (target === null) continue;
+    if (target.link === undefined ? own.includes(socket) : target.link === sourceText(source)) return target;
   }
   return null;
 }
 
-async function targetAt(socket: string): Promise<ControlTarget | null> {
+async function targetAt(socket: string): Promise<(ControlTarget & { readonly link?: string }) | null> {
   const reply = await askSupervisor(socket, { command: 'status', names: [] });
   if (reply?.ok !== true) return null;
-  // For a linked Procfile, releases up to 0.10.0 report the link's target, which no longer selects their run.
-  const origin = originAt(socket);
-  const isNoted = origin?.pid === reply.status.pid && origin.source.type === 'procfile';
-  return { address: socket, status: isNoted ? { ...reply.status, source: sourceText(origin.source) } : reply.status };
+  const { status } = reply;
+  const link = await linkOf(socket, status);
+  return link === null ? { address: socket, status } : { address: socket, status: { ...status, source: link }, link };
 }
 
 async function findOverTcp(

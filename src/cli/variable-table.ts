@@ -36,6 +36,7 @@ export const variableSections: readonly HelpSection[] = [
       ['CLUSTERCTL_HISTORY', 'For load.command: the file to write the history to'],
       ['CLUSTERCTL_HOST_<NAME>', 'In exported containers: the host of another entry'],
       ['CLUSTERCTL_DOCKER', 'If Docker is installed: leads the wrappers of its client to the run'],
+      ['CLUSTERCTL_DOCKER_STOPS', 'In a test: the same for clients that stop containers'],
       ['CLUSTERCTL_INSTANCE', 'Identifies the children of a process; keep it in their environment'],
     ],
   },

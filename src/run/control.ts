@@ -22,6 +22,7 @@ import type {
   ControlWarning,
   DashboardSetup,
   FaultRequest,
+  RunEnvironment,
   RunStatus,
   StartingRequest,
   WaitedRequest,
@@ -224,7 +225,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         return { ok: true, status: status(), observation };
       }
       if (request.command === 'environment')
-        return { ok: true, status: status(), environment: await runEnvironment(run.options) };
+        return { ok: true, status: status(), environment: await currentEnvironment(run) };
       if (request.command === 'waited') {
         run.onWaited(request);
         return { ok: true, status: status() };
@@ -281,6 +282,22 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         if (isWanted(name)) listener(records);
       });
     },
+  };
+}
+
+/** Returns the environment of the run with today's paths, so that `exec` does not enter another checkout at the old path. */
+async function currentEnvironment({ options, folders }: ControlledRun): Promise<RunEnvironment> {
+  const environment = await runEnvironment(options);
+  const { cwd, procfile, config, envFiles, envFlags, stateDir } = environment;
+  const current = (path: string): string => folders.currentPath(path);
+  return {
+    ...environment,
+    cwd: current(cwd),
+    procfile: procfile && current(procfile),
+    config: config && current(config),
+    envFiles: envFiles?.map(current) ?? null,
+    ...(envFlags && { envFlags: { ...envFlags, files: envFlags.files?.map((list) => list.map(current)) ?? null } }),
+    stateDir: current(stateDir),
   };
 }
 

@@ -87,11 +87,15 @@ export class SourceFiles implements RunFiles {
       errors.length > 0
         ? err(errors.join('\n'))
         : await this.#readFor(withoutMissing(this.#options, this.#config), this.#reader.report);
-    const problem = read.ok ? problemOf(read.value.map(({ process }) => process)) : null;
-    if (problem !== null) this.#reader.report(problem);
-    if (!read.ok || problem !== null) {
+    const unchanged = (reasons: string): Result<never, string> => {
       this.#reader.report('reload: nothing has changed, for the reasons above');
-      return read.ok ? err(problem ?? '') : read;
+      return err(reasons);
+    };
+    if (!read.ok) return unchanged(read.error);
+    const problem = problemOf(read.value.map(({ process }) => process));
+    if (problem !== null) {
+      this.#reader.report(problem);
+      return unchanged(problem);
     }
     if (this.#config.basePort !== this.#initialBasePort)
       this.#reader.report(

@@ -15,6 +15,7 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { needsGit } from '../support/git.ts';
 import { isRunning } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 
@@ -65,7 +66,6 @@ async function run(one: string, files: Readonly<Record<string, string>>) {
 
 /** Returns a test file that records each of its runs in the file `runs`, and throws in the first `failures`. */
 const recording = (name: string, failures = 0, message = 'not yet') => `import fs from 'node:fs';
-import { needsGit } from '../support/git.ts';
   it('works', () => {
     fs.appendFileSync('runs', '${name} ');
     if (fs.readFileSync('runs', 'utf8').split('${name}').length <= ${failures + 1}) throw new Error('${message}');

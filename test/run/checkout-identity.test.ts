@@ -106,6 +106,14 @@ describe('a run that 0.10.0 has started from a linked Procfile', () => {
     expect(found.map((target) => target?.status.source)).toEqual([at('one/Procfile'), undefined, undefined]);
   });
 
+  it('is asked for its checkout after a cleaner has deleted its note', async () => {
+    const status = { pid: process.pid, source: at('main/Procfile') };
+    const reply = { ok: true, status, environment: { cwd: at('one'), procfile: null } } as unknown as ControlReply;
+    await listen(keyOf('main/Procfile'), async () => reply);
+    const found = await Promise.all(['one', 'two', 'main'].map((name) => findRunOf(procfile(`${name}/Procfile`))));
+    expect(found.map((target) => target?.status.source)).toEqual([at('one/Procfile'), undefined, undefined]);
+  });
+
   it('is seen by a test, also after a cleaner has deleted its note', async () => {
     await listen(keyOf('main/Procfile'));
     expect(await askDevelopment(at('one/Procfile'))).toMatchObject([{ isOfProject: true, holdings: [] }]);

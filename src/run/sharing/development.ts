@@ -41,7 +41,9 @@ export async function askDevelopment(procfile: string | null): Promise<readonly 
 /** Releases up to 0.10.0 do not renew a note that a cleaner has deleted. Resolves to such runs of the project's Procfiles. */
 async function unnotedRuns(procfile: string | null, known: readonly Origin[]): Promise<readonly Origin[]> {
   const files = procfile === null ? procfilesIn('.') : [procfile, ...procfilesIn(dirname(procfile))];
-  const sources = [...new Set(files.map(realPath))].map((file) => ({ type: 'procfile', file }) as const);
+  const sources = [...new Set([...files.map(realPath), ...files.map(procfileIdentity)])].map(
+    (file) => ({ type: 'procfile', file }) as const,
+  );
   const runs = searchedFolders().flatMap((folder) =>
     sources.map(async (source): Promise<readonly Origin[]> => {
       const socket = socketPath(folder, source);

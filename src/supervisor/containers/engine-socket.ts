@@ -33,9 +33,9 @@ export class EngineSocket {
     this.#server = this.#listen();
   }
 
-  /** Listens again if the socket has been deleted. Open connections stay. */
-  renew(): void {
-    if (existsSync(this.#path)) return;
+  /** Listens again if the socket has been deleted, and its folder can be created. Open connections stay. */
+  renew(folder: { create(): boolean }): void {
+    if (existsSync(this.#path) || !folder.create()) return;
     this.#server.close();
     this.#server = this.#listen();
   }

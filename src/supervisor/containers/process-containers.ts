@@ -118,8 +118,8 @@ export class ProcessContainers {
 
   /** Call this regularly. Without its socket, which a cleaner may delete, a client of the running instance would go unobserved. */
   renewSockets(): void {
-    if (this.#shim?.folder.create() !== true) return;
-    this.#socket?.renew();
+    if (this.#shim === null) return;
+    this.#socket?.renew(this.#shim.folder);
     this.#stopScreen?.renew();
   }
 

@@ -31,7 +31,7 @@ export class StopScreen {
 
   /** Listens again if a cleaner has deleted the socket. */
   renew(): void {
-    if (this.folder.create()) this.#socket.renew();
+    this.#socket.renew(this.folder);
   }
 
   close(): void {

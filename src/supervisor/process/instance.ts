@@ -11,6 +11,7 @@ import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from '
 import { InProcessGroup } from './in-process-group.ts';
 import { nameOf } from './inspect.ts';
 import type { Effect, Exit, Input, Signal, State } from './machine.ts';
+import { closeEnds } from './pipes.ts';
 import type { ProcessTerminal } from './process-terminal.ts';
 import type { ProcessScan } from './scan.ts';
 import { hasDaemon, type ProcessSpec } from './spec.ts';
@@ -102,6 +103,7 @@ export class Instance {
     const onFailure = (exit: Exit) => feed({ type: 'exited', exit });
     const failure = events.startProblem?.(spec) ?? null;
     if (failure !== null) {
+      if ('pipes' in streams && streams.pipes !== null) closeEnds([...streams.pipes.ours, ...streams.pipes.theirs]);
       onFailure({ code: 127, signal: null, failure });
       return null;
     }

@@ -90,6 +90,7 @@ it('each command works or says why not, and none reaches another checkout', { ti
     await cell('clusterctl restart etcd1', cells.restartMember);
     await cell('sort -u ../seen-row | wc -l', /^ *1\nexit 0$/);
     if (folder === 'row') await cell('clusterctl etcdctl get owner', /^owner\nrow\nexit 0$/);
+    await cell('clusterctl exec printenv CLUSTERCTL_STATE_DIR', new RegExp(`/${folder}/.clusterctl\nexit 0$`));
     await cell('clusterctl stop', works);
 
     test.expect.soft(has(`${folder}/db.pid`), `the stop command after ${mishap}`).toBe(false);
