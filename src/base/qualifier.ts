@@ -474,7 +474,7 @@ const table = {
   'lost-folder': {
     level: 'hint',
     isWarningOutsideTests: true,
-    meaning: 'the state folder has disappeared, or the folder of the run [has moved](supervising.md#if-folders-change)',
+    meaning: 'the state folder has disappeared, or the folder of the run [has moved](folders.md)',
     remedy: 'follow the message; keep git and cleaners away from the state folder',
   },
   'unused-procfile': {
