@@ -15,7 +15,7 @@ const environmentTimeoutMs = 2_000;
 export async function linkOf(socket: string, { pid, source: reported }: RunStatus): Promise<string | null> {
   const origin = originAt(socket);
   let source = origin?.pid === pid ? origin.source : null;
-  if (source === null && socket === socketPath(dirname(socket), { type: 'procfile', file: reported })) {
+  if (source === null && reported && socket === socketPath(dirname(socket), { type: 'procfile', file: reported })) {
     const reply = await askSupervisor(socket, { command: 'environment' }, environmentTimeoutMs);
     const { cwd, procfile } = (reply?.ok === true && reply.environment) || {};
     if (cwd !== undefined) source = { type: 'procfile', file: resolve(cwd, procfile ?? defaultProcfile) };

@@ -183,6 +183,17 @@ export class SourceFiles implements RunFiles {
     if (!renewal.ok) return renewal;
     const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);
     if (!read.ok) return read;
+    const unstarted = read.value.find(
+      ({ spec, process }) =>
+        process.endpoint !== null &&
+        !specs.some(({ name }) => name === spec.name) &&
+        specs.some(({ entry, generated }) => entry === spec.entry && (generated ?? process.generated) !== null),
+    );
+    // Processes would get the endpoints of a cluster that nobody has started, as after git has deleted the settings.
+    if (unstarted !== undefined)
+      return err(
+        `the files now have other members for ${unstarted.spec.entry} than those that run: restore the files, or run clusterctl reload`,
+      );
     reportAll(this.#tellOfFiles(renewal.value, rereading), this.#reader.report);
     const { restart } = planReload(
       specs,

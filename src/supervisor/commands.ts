@@ -353,16 +353,7 @@ export class Commands {
     return this.#inTurn(async () => {
       const { files, processes } = this.#run;
       const rereading = this.#rereading([], warn);
-      const specs = await files.read(rereading, (fresh) => {
-        const { all } = processes;
-        const { restart } = planReload(
-          all.map(({ spec }) => spec),
-          fresh,
-        );
-        return this.#run.restartProblem(
-          all.filter((process) => restart.includes(process.spec.name) && isRunning(process)),
-        );
-      });
+      const specs = await files.read(rereading, (fresh) => this.#run.restartProblem(this.#interruptedBy(fresh)));
       if (!specs.ok) return specs;
       const before = processes.all.map(({ spec }) => spec);
       const applied = (plan: ReloadPlan) => {
@@ -371,6 +362,16 @@ export class Commands {
       };
       return this.#apply(specs.value, applied, 'reloaded, but ');
     });
+  }
+
+  /** Returns the running processes that these specs would restart, and the generated members that they would replace or remove. */
+  #interruptedBy(specs: readonly ProcessSpec[]): readonly SupervisedProcess[] {
+    const running = this.#run.processes.all.filter(isRunning);
+    const before = running.map(({ spec }) => spec);
+    const { restart, stop } = planReload(before, specs);
+    return running.filter(
+      ({ spec }) => restart.includes(spec.name) || (stop.includes(spec.name) && spec.generated !== null),
+    );
   }
 
   change(work: Change): Promise<Result<null, string>> {

@@ -44,6 +44,19 @@ it.concurrent('git does not offer the state folder, and the advice after its los
   test.expect(await succeed('shop', 'clusterctl etcdctl get kept')).toBe('kept\nyes');
 });
 
+it.concurrent('a process keeps the endpoints of the running members if git has deleted the settings too', async (test) => {
+  const { succeed, attempt } = machine(test, {
+    'shop/Procfile': 'etcd: etcd\nweb: echo "$CLUSTERCTL_ENDPOINTS" >> ../seen; exec sleep 1000',
+    'shop/clusterctl.yaml': 'processes: { etcd: { replicas: 2 } }',
+  });
+  await succeed('shop', `${start} && rm -r .clusterctl clusterctl.yaml`);
+  test
+    .expect(await attempt('shop', 'clusterctl restart web'))
+    .toMatch(/keeping the old settings: the files now have other members for etcd.*exit 1$/s);
+  test.expect(await succeed('.', 'uniq -c seen')).toMatch(/^ *2 http[^\n]+$/);
+  test.expect(await attempt('shop', 'clusterctl reload')).toMatch(/^clusterctl: etcd1 is not restarted.*exit 1$/s);
+});
+
 it.concurrent('a request whose code is missing fails, and works once the installation is back', async (test) => {
   const { succeed, attempt, install, status } = machine(test, { 'shop/Procfile': idle, 'shop/a.js': '' });
   install();
