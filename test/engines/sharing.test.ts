@@ -217,4 +217,7 @@ it.concurrent('start still observes its containers after the temporary folder wa
   const project = await develop(test, besideCache({}));
   await project.shell('rm -r "$TMPDIR"/*; docker compose rm -fs cache; ../bin/clusterctl restart --timeout 1m cache');
   test.expect(await project.attempt('test echo ran')).toMatch(takeover);
+  // Only an observed client gives its entry the new container.
+  await project.clusterctl('fault pause cache');
+  test.expect(await project.states()).toEqual(['paused']);
 });
