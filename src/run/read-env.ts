@@ -8,9 +8,9 @@ import { errnoCode } from '../base/go/errno.ts';
 import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
-import { expandedByCompose, literalWarnings } from '../supervisor/env-file/literals.ts';
+import { literalWarnings } from '../supervisor/env-file/literals.ts';
 import { effectiveTemplates, mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
-import type { Assignment, EnvFile, IsDeferred, Surroundings } from '../supervisor/env-file/model.ts';
+import type { EnvFile, IsDeferred, Surroundings } from '../supervisor/env-file/model.ts';
 import { overmindVariables, parseEnvFile } from '../supervisor/env-file/parse.ts';
 import { defaultEnvRules, inReadingOrder } from '../supervisor/env-file/rules.ts';
 import { isOurs, protect } from '../supervisor/env-file/template.ts';
@@ -52,7 +52,7 @@ export function readEnvFiles(
   if (rules !== 'overmind' && options.members === null && options.envFiles === null && existsSync(overmindFile))
     report(qualifier('ignored-file', `${overmindFile} is ignored: --env-rules overmind reads it`));
   const files: EnvFile[] = [];
-  const withLiterals: { readonly file: EnvFile; readonly expanded: readonly Assignment[] }[] = [];
+  const withLiterals: { readonly file: EnvFile; readonly underCompose: EnvFile }[] = [];
   const around = { ...others, environment, earlier: files };
   for (const wanted of wantedFiles(options, () => overmindVariables(around))) {
     const text = readEnvText(wanted, options, report);
@@ -62,7 +62,7 @@ export function readEnvFiles(
     const isNew = !checked.has(resolve(wanted.name));
     if (isNew) for (const hint of emptyPipeHints(wanted.name)) report(hint);
     if (isNew && file.assignments.some(({ literal }) => literal !== undefined))
-      withLiterals.push({ file, expanded: expandedByCompose(file, parseEnvFile('', text.value, 'compose', around)) });
+      withLiterals.push({ file, underCompose: parseEnvFile('', text.value, 'compose', around) });
     checked.add(resolve(wanted.name));
     files.push(file);
   }
@@ -71,11 +71,8 @@ export function readEnvFiles(
   const used = new Set(
     variables.flatMap(({ file, line, shadowedBy }) => (shadowedBy === null ? `${file}:${line}` : [])),
   );
-  const literals = withLiterals.flatMap(({ file, expanded }) =>
-    literalWarnings(
-      file,
-      expanded.filter(({ line }) => used.has(`${file.file}:${line}`)),
-    ),
+  const literals = withLiterals.flatMap(({ file, underCompose }) =>
+    literalWarnings(file, underCompose, ({ line }) => used.has(`${file.file}:${line}`)),
   );
   const problems = [...literals, ...files.flatMap((file) => file.problems)];
   const errors = problems.filter((problem) => problem.severity === 'error');

@@ -67,7 +67,15 @@ it.each<[string[][] | null, string, string | undefined]>([
   [[[]], 'npm test', undefined],
   [null, 'npm test', undefined],
 ])('test with the env files %j and the command %s names %s', (files, line, named) => {
-  expect(commandEnvHints(files, line.split(' '))).toMatchObject(
+  expect(commandEnvHints(files, line.split(' '), true)).toMatchObject(
     named === undefined ? [] : [{ code: 'command-env', text: expect.stringContaining(named) }],
   );
+});
+
+it('without a control socket, the advice gives exec the env files, because exec would read .env', () => {
+  const hintsOf = (line: string) => commandEnvHints([['a', 'b'], ['c']], line.split(' '), false);
+  expect(hintsOf('clusterctl exec npm test')).toMatchObject([
+    { text: expect.stringContaining('exec -e a,b -e c CMD') },
+  ]);
+  expect(hintsOf('clusterctl exec -e a,b -e c npm test')).toEqual([]);
 });

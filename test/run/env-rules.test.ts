@@ -168,3 +168,17 @@ it('a file that is read several times gets one literal-reference', async () => {
     { code: 'literal-reference', place: 'own:1' },
   ]);
 });
+
+it.each([
+  [
+    'a value that refers to an overridden literal',
+    'SHELL_HAS=${x:-y}\nURL=${SHELL_HAS}/a',
+    /expands \$\{…\} in URL; single quotes/,
+  ],
+  ['a file that Compose refuses', 'A=${x:-y}\nB=${A.B}', /expands \$\{…\} in A, but refuses line 2;/],
+  ['a name in lower case that the file has set', 'host=h\nA=$host', /\$name stays literal in A .*compose/],
+])('the message about literals is true for %s', async (_, text, message) => {
+  enterProject({ '.env': text });
+  vi.stubEnv('SHELL_HAS', 'shell');
+  expect((await planned()).notices.map(noticeText)).toEqual([expect.stringMatching(message)]);
+});

@@ -3,6 +3,7 @@
 import { scryptSync } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { isPiped } from '../../base/files/piped-files.ts';
 import { qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { suggest } from '../../base/suggest.ts';
@@ -218,8 +219,9 @@ async function forEngine(
   });
 }
 
-/** Returns the mode of a file in a list, which is empty if the file does not exist. */
+/** Returns the mode of a file in a list, which is empty if the file does not exist. A pipe counts as private. */
 function modeOf(file: string): number[] {
+  if (isPiped(file)) return [0o600];
   const stat = statSync(file, { throwIfNoEntry: false });
   return stat === undefined ? [] : [stat.mode];
 }

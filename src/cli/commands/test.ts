@@ -67,7 +67,8 @@ async function test({ words, flags, typed, settings }: Invocation<typeof ownFlag
   ]);
   const warnings = new TestWarnings(warningPolicy);
   for (const hint of await unusedProcfileHints(options, settings)) warnings.report(hint);
-  for (const hint of commandEnvHints(typed.has('env') ? options.envFiles : null, words)) warnings.report(hint);
+  for (const hint of commandEnvHints(typed.has('env') ? options.envFiles : null, words, options.control.socket))
+    warnings.report(hint);
   const [program = '', ...args] = words;
   // A single word is a line for the shell, as with exec.
   const [file, rest] = args.length === 0 ? ['/bin/sh', ['-c', program]] : [program, args];

@@ -13,7 +13,7 @@ import {
   valuesLengthMax,
 } from './draft.ts';
 import { literalIn } from './literals.ts';
-import { assignment, defectOf, type EnvFile, type IsDeferred } from './model.ts';
+import { type Assignment, assignment, defectOf, type EnvFile, type IsDeferred } from './model.ts';
 import { mentionOf, protect } from './template.ts';
 
 /** A value as it is written, without its quotes or its comment. */
@@ -27,6 +27,8 @@ export class GoremanParser {
   #at = 0;
   readonly #draft: EnvFileDraft;
   readonly #templates = new Map<string, string>();
+  /** Has each key that the file has set so far. */
+  readonly #literals = new Map<string, Assignment['literal']>();
   readonly #isDeferred: IsDeferred;
   readonly #around: EnvironmentVariables | null;
   /** The first reference in the current value that has no value itself. */
@@ -72,9 +74,20 @@ export class GoremanParser {
     if (defect !== null) this.#draft.report(start, defect);
 
     this.#templates.set(key, template);
-    const literal = quote === "'" ? {} : literalIn(text, (name) => /^[A-Z0-9_]+$/.test(name));
+    const literal = quote === "'" ? undefined : this.#literalOf(text);
+    this.#literals.set(key, literal);
     const added = assignment(key, template, this.#draft.placeOf(start).line, this.#isDeferred);
-    this.#draft.add(start, { ...added, ...literal }, this.#sources);
+    this.#draft.add(start, { ...added, ...(literal && { literal }) }, this.#sources);
+  }
+
+  /** Call this after the expansion of the text. A `$name` counts only if the file has set it: `pa$word` is no reference. */
+  #literalOf(text: string): Assignment['literal'] {
+    const isSet = ([, name = '']: RegExpMatchArray) => this.#literals.has(name);
+    return (
+      literalIn(text, (name) => /^[A-Z0-9_]+$/.test(name)).literal ??
+      ([...text.matchAll(/(?<![\\$])\$([a-z]\w*)/g)].some(isSet) ? '$name' : undefined) ??
+      [...this.#sources].map((name) => this.#literals.get(name)).find((literal) => literal !== undefined)
+    );
   }
 
   #warnOfVanished(position: number, key: string): void {

@@ -29,16 +29,25 @@ export function expandedByCompose({ assignments }: EnvFile, underCompose: EnvFil
   const values = new Map(underCompose.assignments.map(({ line, value }) => [line, value]));
   const required = new Set(underCompose.problems.filter(({ code }) => code === 'required').map(({ line }) => line));
   return assignments.filter(
-    ({ literal, line, value }) => literal === '${…}' && (required.has(line) || (values.get(line) ?? value) !== value),
+    ({ literal, line, value }) =>
+      literal !== undefined && literal !== '$(…)' && (required.has(line) || (values.get(line) ?? value) !== value),
   );
 }
 
-/** Returns the one warning about a file's literal texts, if it has any. Compose's rules would change the values of `mended`. */
-export function literalWarnings({ file, assignments }: EnvFile, mended: readonly Assignment[]): readonly Problem[] {
+/** Returns the one warning about a file's literal texts, if it has any. `isUsed` is false for an assignment that is overridden. */
+export function literalWarnings(
+  parsed: EnvFile,
+  underCompose: EnvFile,
+  isUsed: (assignment: Assignment) => boolean,
+): readonly Problem[] {
+  const { file, assignments } = parsed;
   const literals = assignments.filter(({ literal }) => literal !== undefined);
   const [first] = literals;
   if (first === undefined) return [];
 
+  const expanded = expandedByCompose(parsed, underCompose);
+  const mended = expanded.filter(isUsed);
+  const refused = underCompose.problems.find(({ severity, code }) => severity === 'error' && code !== 'required');
   const forms = [...new Set(literals.map(({ literal }) => literal))];
   const places = literals.map(({ key, line }) => (line === first.line ? key : `${key} (line ${line})`));
   const keys =
@@ -50,9 +59,13 @@ export function literalWarnings({ file, assignments }: EnvFile, mended: readonly
         )}`;
   const remedies = [
     ...(mended.length > 0
-      ? [`--env-rules compose, or envRules: compose in clusterctl.yaml, expands \${…}${keys}`]
+      ? [
+          `--env-rules compose, or envRules: compose in clusterctl.yaml, expands ${mended[0]?.literal}${keys}${refused === undefined ? '' : `, but refuses line ${refused.line}`}`,
+        ]
       : []),
-    ...(mended.length < literals.length ? ['no shell reads this file, so write the value itself'] : []),
+    ...(expanded.length < literals.length || mended.length === 0
+      ? ['no shell reads this file, so write the value itself']
+      : []),
     'single quotes keep a $ without this message',
   ];
   return [

@@ -12,8 +12,8 @@ export interface Assignment {
   readonly template?: string;
   /** The variables whose values are part of this value, also indirectly. Absent if there are none. */
   readonly builtFrom?: readonly string[];
-  /** Present if the value keeps such a text, although no single quotes and no backslash ask for that. */
-  readonly literal?: '${…}' | '$(…)';
+  /** Present if the value keeps such a text, although no single quotes and no backslash ask for that. A value that refers to such a value has the text too. */
+  readonly literal?: '${…}' | '$(…)' | '$name';
   readonly line: number;
 }
 

@@ -13,6 +13,7 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
@@ -286,6 +287,15 @@ describe('clusterctl export', () => {
     };
     expect(await modeAfter(0o644)).toBe(0o644 & ~process.umask());
     expect(await modeAfter(0o600)).toBe(0o600);
+  });
+
+  it('shows the values of a named pipe to nobody else', async () => {
+    write('Procfile', 'web: true\n');
+    execaSync('mkfifo', ['-m', '644', join(folder, '.env')]);
+    const writing = writeFile(join(folder, '.env'), 'PASSWORD=secret\n');
+    expect((await run('export', 'systemd', 'out')).code).toBe(0);
+    await writing;
+    expect(statSync(join(folder, 'out/app-web.1.service')).mode & 0o777).toBe(0o600);
   });
 
   it('replaces no file of anybody else, and then writes nothing at all, unless forced', async () => {
