@@ -1,7 +1,7 @@
 /**
  * Parses the command line: a command, words, and flags before or after the command in Go's spelling (one dash or two).
  *
- * Only the command that is named gets loaded. A flag that neither it nor the shared groups know loads all others, to tell the flag of
+ * Only the command that is named gets loaded. A flag that neither that command nor the shared groups know loads all other commands, to tell the flag of
  * another command (a warning) from a typing mistake (an error).
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -19,7 +19,7 @@ export interface CommandLine {
   /** Null if there is no command of that name. */
   readonly command: Command | null;
   readonly words: readonly string[];
-  /** The values of the flags that were given, keyed by their long names. Flags of other commands are among them. */
+  /** The values of the flags that were given, keyed by their long names. Flags of other commands are included. */
   readonly given: ReadonlyMap<string, unknown>;
   /** How these flags were typed, such as `-f`. */
   readonly typed: ReadonlyMap<string, string>;
@@ -83,11 +83,11 @@ export async function parseArguments(
 
 /**
  * Returns a qualifier for each flag on the command line that the command does not read, or that has lost a value.
- * `values` are those of the command's own flags.
+ * `values` are the values of the command's own flags.
  */
 export function flagWarnings(line: CommandLine, values: Values<Flags>): Qualifier[] {
   const { path, command, words, typed, overridden } = line;
-  // Without its second word, such a command only reports that mistake.
+  // Without its second word, such a command only reports the missing word.
   if (command === null || command.subcommands !== undefined) return [];
   const ignored = command.ignores?.(words, values);
   return [...typed].flatMap(([name, dashed]) => {
@@ -98,7 +98,7 @@ export function flagWarnings(line: CommandLine, values: Values<Flags>): Qualifie
   });
 }
 
-/** Finds the command: the first word that is neither a flag nor the value of one, and the next such word if that names a subcommand. */
+/** Finds the command: the first word that is neither a flag nor the value of a flag, and the next such word if that word names a subcommand. */
 async function findCommand(
   table: CommandTable,
   argv: readonly string[],
@@ -128,7 +128,7 @@ function isFlag(word: string): boolean {
 }
 
 /**
- * Resolves to the flag that `word` stands for, or to null if it is unknown or if the command parses it itself. `words` are those between
+ * Resolves to the flag that `word` stands for, or to null if the flag is unknown or if the command parses the flag itself. `words` are the words between
  * the command and the flag; null means that the flag stands before the command.
  */
 export async function findFlag(

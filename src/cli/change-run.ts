@@ -18,7 +18,7 @@ type FailureCodes = Partial<Record<ControlWarning['code'], number>>;
 
 export const startFailures: FailureCodes = { 'stale-settings': exitCode.failed, failed: exitCode.failed };
 
-/** How long a command waits by default for the processes that it has started. */
+/** How long a command waits by default for the processes that the command has started. */
 export const defaultWatchMs = 5_000;
 
 export const restartFlags = {
@@ -29,7 +29,7 @@ export const restartFlags = {
 
 /**
  * Restarts the named processes, or all. `form` is the command as typed. The forms below `run` behave as in goreman:
- * they do not wait for the new processes, and warnings do not change their exit code.
+ * these forms do not wait for the new processes, and warnings do not change their exit code.
  */
 export async function restartProcesses(
   form: string,

@@ -1,4 +1,4 @@
-/** The env files of `clusterctl test` do not reach its command, because they often name the data of development. */
+/** The env files of `clusterctl test` do not reach its command, because env files often name the data of development. */
 import { listed } from '../base/english.ts';
 import { type Hint, qualifier } from '../base/qualifier.ts';
 import { shellWord } from '../base/shell-word.ts';

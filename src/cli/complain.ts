@@ -13,7 +13,7 @@ export const detachedVariable = 'CLUSTERCTL_DETACHED';
 /** The variable is unset later, for the sake of the run's processes. */
 const isDetached = process.env[detachedVariable] !== undefined && process.send !== undefined;
 
-/** The message of a detached supervisor to its parent, with text that its file has not taken. */
+/** The message of a detached supervisor to its parent, with text that the supervisor's stderr file has not taken. */
 export interface Unwritten {
   readonly unwritten: string;
 }
@@ -30,13 +30,13 @@ export function quoteOutput(output: string): void {
   writeError(plainText(lines.map((line) => `  ${line}\n`).join('')));
 }
 
-/** Says why a request cannot be carried out, and returns the exit code for that. */
+/** Says why a request cannot be carried out, and returns the exit code for a failure. */
 export function failed(message: string): number {
   complain(message);
   return exitCode.failed;
 }
 
-/** Says what is wrong with the command line or another input, and returns the exit code for that. */
+/** Says what is wrong with the command line or another input, and returns the exit code for a usage error. */
 export function misused(message: string): number {
   complain(message);
   return exitCode.usage;

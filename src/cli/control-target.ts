@@ -1,4 +1,4 @@
-/** Finds the supervisor that a command addresses: that of this project, or the one that flags select. */
+/** Finds the supervisor that a command addresses: the supervisor of this project, or the supervisor that flags select. */
 
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import { basename, isAbsolute, relative, resolve } from 'node:path';
@@ -25,7 +25,7 @@ import { runOptions } from './run-options.ts';
 import type { targetFlags } from './shared-flags.ts';
 
 export type TargetValues = Values<typeof targetFlags>;
-/** The flags that name a run, without those that reach it over TCP. */
+/** The flags that name a run, without the flags that reach a run over TCP. */
 type RunName = Omit<TargetValues, 'control-tcp' | 'control-token-file'>;
 
 export const notResponding = 'the supervisor does not respond: if it is suspended (Ctrl-Z), resume it with fg';
@@ -36,9 +36,9 @@ export interface ControlTarget {
 }
 
 /**
- * Returns the supervisor that flags name, or else the one of this folder's Procfile or generated cluster, or else the
- * only one that was started from this folder. It never returns another one: a command must not change an unintended
- * run. The error lists the other runs, with the flags that select them.
+ * Returns the supervisor that flags name, or else the supervisor of this folder's Procfile or generated cluster, or else the
+ * only supervisor that was started from this folder. Never returns another supervisor: a command must not change an unintended
+ * run. The error lists the other runs, with the flags that select those runs.
  */
 export async function findSupervisor(flags: TargetValues): Promise<Result<ControlTarget, string>> {
   const found = await search(flags);
@@ -46,8 +46,8 @@ export async function findSupervisor(flags: TargetValues): Promise<Result<Contro
 }
 
 /**
- * The same for read-only commands. In a folder without a Procfile, they may use the only running supervisor, and
- * identify it on standard error.
+ * The same for read-only commands. In a folder without a Procfile, such commands may use the only running supervisor, and
+ * identify that supervisor on standard error.
  */
 export async function findSupervisorToShow(flags: TargetValues): Promise<Result<ControlTarget, string>> {
   const found = await search(flags);
@@ -123,7 +123,7 @@ export async function severalRunsProblem(flags: RunName): Promise<string | null>
   return origins.length < 2 ? null : `several runs were started from this folder; to select one, add:${list.join('')}`;
 }
 
-/** Returns the flags that select a run on the command line. `source` is what its status reports. */
+/** Returns the flags that select a run on the command line. `source` is what the run's status reports. */
 function wordsFor(source: string): string {
   if (source.startsWith('-p ')) return source;
   return `${isFolder(source) ? '--state-dir' : '-f'} ${shellWord(source)}`;
@@ -146,7 +146,7 @@ export function wordsNaming(source: Source): readonly string[] {
   }
 }
 
-/** Returns a path below the working folder relative to it, and any other text unchanged. */
+/** Returns a path below the working folder as a relative path, and any other text unchanged. */
 export function nearby(text: string): string {
   const path = relative(process.cwd(), text);
   return isAbsolute(text) && !path.startsWith('..') && path !== '' ? path : text;
@@ -157,7 +157,7 @@ function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? basename(path) === '.clusterctl';
 }
 
-/** Returns the run of this folder, or the one that flags name, or null if it does not run. It looks for no other. */
+/** Returns the run of this folder, or the run that flags name, or null if that run is not alive. Looks for no other run. */
 export async function findRunHere(flags: RunName): Promise<ControlTarget | null> {
   await awaitRenewals();
   for (const source of sourcesHere(flags)) {
@@ -171,7 +171,7 @@ export async function findRunHere(flags: RunName): Promise<ControlTarget | null>
   return target?.status.pid === only.pid ? target : null;
 }
 
-/** Returns the other runs started from this folder, including ended ones. Empty if the command selects a run. */
+/** Returns the other runs started from this folder, including ended runs. Empty if the command selects a run. */
 function originsHere(flags: RunName): Origin[] {
   if (isChosen(flags)) return [];
   const project = projectFolder();
@@ -192,7 +192,7 @@ export function pastSourcesHere(flags: RunName): Source[] {
   return [...sourcesHere(flags), ...originsHere(flags).map(({ source }) => source)];
 }
 
-/** Returns whether the run that the command means may be alive, although `findSupervisor` does not find it. */
+/** Returns whether the run that the command means may be alive, although `findSupervisor` does not find the run. */
 export async function mayRun(flags: TargetValues): Promise<boolean> {
   const tcp = flags['control-tcp'];
   if (tcp !== null) return mayListen(tcp);
@@ -202,7 +202,7 @@ export async function mayRun(flags: TargetValues): Promise<boolean> {
   return (await awaitRenewals()).some(({ source }) => meant.includes(sourceText(source)));
 }
 
-/** Whether a supervisor has the socket of one of these sources, even if it does not respond. */
+/** Whether a supervisor has the socket of one of these sources, even if the supervisor does not respond. */
 export async function anyListens(sources: readonly Source[]): Promise<boolean> {
   return (await Promise.all(sources.flatMap(socketsOf).map(mayListen))).includes(true);
 }
@@ -247,7 +247,7 @@ function clientToken(flags: TargetValues): Result<string, string> {
   if (flags['control-token-file'] !== null) return readToken(resolve(flags['control-token-file']));
   const folder = controlFolder();
   if (!folder.ok) return folder;
-  // Tokens outlive their runs: the newest is that of the last run here.
+  // Tokens outlive their runs: the newest token belongs to the last run here.
   const [file] = pastSourcesHere(flags)
     .flatMap(socketsOf)
     .map(tokenBeside)
@@ -262,7 +262,7 @@ function clientToken(flags: TargetValues): Result<string, string> {
 export function sourcesHere(flags: RunName): Source[] {
   const run = runOptions(flags);
   const around = process.env[runVariable] ?? '';
-  // The number in a settings file is that of the development run.
+  // The number in a settings file is the number of the development run.
   const typed = flags['rpc-port'] === null ? { ...run, number: null } : run;
   if (around !== '' && (!isNamed(flags) || repeatsTestFlags(typed, sourceOf(run), around)))
     return [{ type: 'cluster', stateDir: around }];
@@ -289,13 +289,13 @@ function isNamed(flags: RunName): boolean {
   return hasNumber || [flags.procfile, flags['state-dir'], flags.members].some((value) => value !== null);
 }
 
-/** Resolves to whether a supervisor exits within `timeoutMs`. It closes its control socket shortly before. */
+/** Resolves to whether a supervisor exits within `timeoutMs`. A supervisor closes its control socket shortly before. */
 export async function hasEnded(pid: number, timeoutMs = 2_000): Promise<boolean> {
   const poll = async () => (isAlive(pid) ? err(null) : ok(null));
   return (await pollUntil(poll, { timeoutMs, pause: () => sleep(10) })).ok;
 }
 
-/** Whether one of the names is that of the process, or of its entry. */
+/** Whether one of the names is the name of the process, or of the process's entry. */
 export function isCalled({ name, entry }: ProcessStatus, names: readonly string[]): boolean {
   return names.includes(name) || names.includes(entry);
 }

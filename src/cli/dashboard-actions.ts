@@ -52,7 +52,7 @@ export function resultOf([warning]: readonly ControlWarning[], [note]: readonly 
 /** Parses the words of an action that is not a fault, such as `run restart web`. */
 export function requestOf(words: readonly string[]): Result<ControlRequest | ScaleRequest, string> {
   const [verb = '', word = '', ...args] = words;
-  // Unlike `run stop`, this keeps the run after its last process, so that the user can start it again.
+  // Unlike `run stop`, this keeps the run after its last process, so that the user can start the process again.
   if (verb === 'stop') return ok({ command: 'stop', names: words.slice(1), keepRun: true });
   if (verb === 'scale') {
     const [entry = '', count = ''] = word.split('=');

@@ -1,5 +1,5 @@
 /**
- * `clusterctl start --detach` spawns the supervisor in its own session, and returns when it reports that all processes
+ * `clusterctl start --detach` spawns the supervisor in its own session, and returns when the supervisor reports that all processes
  * are ready. The supervisor's output goes to a file beside its control socket, and is copied to standard error.
  */
 
@@ -56,7 +56,7 @@ interface Progress {
 /** A start that takes less than this prints no progress. */
 const progressIntervalMs = 2_000;
 
-/** Starts the other process and waits for it. `from` is the folder in which the command was given. */
+/** Starts the supervisor's process and waits for that process. `from` is the folder in which the command was given. */
 export async function startDetached(flags: StartValues, from: string): Promise<number> {
   if (!flags['rpc-server'] && flags['control-tcp'] === null)
     return misused('--detach needs the control socket to stop the run: leave out --control=false');
@@ -136,7 +136,7 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   ]);
 }
 
-/** Reads the files that are descriptors of this process, which the supervisor will not have. It reports their errors. */
+/** Reads the files that are descriptors of this process, which the supervisor will not have. The supervisor reports the errors in those files. */
 async function readDescriptors(options: RunOptions): Promise<void> {
   const named = [procfileOf(options), configFile(options), ...envFilesOf(options)];
   const isInSettings = /\/dev\/(?:stdin|fd\/)/.test(peekProjectFile(configFile(options)));
@@ -145,7 +145,7 @@ async function readDescriptors(options: RunOptions): Promise<void> {
   await withPipes(read, { say: complain });
 }
 
-/** Returns the flags with which other commands mean the same run, as they were given. */
+/** Returns the flags with which other commands mean the same run, as the flags were given. */
 function choiceOf({ basedir, procfile, 'state-dir': stateDir, members, 'rpc-port': port }: StartValues): string {
   const choice = {
     '-d': basedir,
@@ -159,7 +159,7 @@ function choiceOf({ basedir, procfile, 'state-dir': stateDir, members, 'rpc-port
     .join('');
 }
 
-/** Resolves when the other process is ready, or to its exit code if it exits first. */
+/** Resolves when the supervisor is ready, or to the exit code if the supervisor exits first. */
 function outcomeOf(child: ChildProcess, onMessage: (message: Progress | Unwritten) => void): Promise<Ready | number> {
   return new Promise((resolve) => {
     let interrupted: NodeJS.Signals | null = null;
@@ -187,7 +187,7 @@ function outcomeOf(child: ChildProcess, onMessage: (message: Progress | Unwritte
   });
 }
 
-/** Returns the task of a detached run, or null. Call it once: it unsets the variable, so children do not inherit it. */
+/** Returns the task of a detached run, or null. Call this once: the call unsets the variable, so children do not inherit the variable. */
 export function detachedTask(timeoutMs: number | null): RunTask | null {
   const file = process.env[detachedVariable];
   delete process.env[detachedVariable];

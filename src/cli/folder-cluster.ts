@@ -1,4 +1,4 @@
-/** Finds the cluster that `clusterctl etcdctl` uses if it is given no endpoints. `bin/clusterctl` loads this only then. */
+/** Finds the cluster that `clusterctl etcdctl` uses if the command is given no endpoints. `bin/clusterctl` loads this module only then. */
 
 import type { FolderCluster } from '../base/launch/handover.ts';
 import { qualifier } from '../base/qualifier.ts';
@@ -17,12 +17,12 @@ import { valuesOf } from './flags.ts';
 import { targetFlags } from './shared-flags.ts';
 import { warnTest } from './warn-test.ts';
 
-/** Resolves to null if there is none. Ends the process if it is not clear which one is meant. */
+/** Resolves to null if there is no cluster. Ends the process if it is not clear which cluster is meant. */
 export async function findFolderCluster(): Promise<FolderCluster | null> {
   const flags = valuesOf(targetFlags, new Map());
   // In a deleted working folder, the default address could be the cluster of another checkout.
   const run = await findRunHere(flags).catch((error: unknown) => process.exit(failed(messageOf(error))));
-  // A process of a run has been told its cluster, which need not be the one of its folder.
+  // A process of a run has been told its cluster, which need not be the cluster of the process's folder.
   const told = (process.env[endpointsVariable] ?? '').split(',').filter((url) => url !== '');
   const members = run === null ? [] : await membersOf(run, told);
   const endpoints = members.flatMap(({ endpoint }) => endpoint ?? []);
@@ -49,7 +49,7 @@ export async function findFolderCluster(): Promise<FolderCluster | null> {
   return null;
 }
 
-/** Resolves to the etcds at the URLs that are `told`, or without any to those of the first cluster. */
+/** Resolves to the etcds at the URLs that are `told`, or without such URLs to the etcds of the first cluster. */
 async function membersOf({ status, address }: ControlTarget, told: readonly string[]): Promise<ProcessStatus[]> {
   const etcds = status.processes.filter(({ endpoint }) => endpoint !== null);
   if (told.length > 0) return etcds.filter(({ clientUrl }) => told.includes(clientUrl ?? ''));

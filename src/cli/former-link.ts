@@ -9,7 +9,7 @@ import type { RunStatus } from '../supervisor/control/protocol.ts';
 const environmentTimeoutMs = 2_000;
 
 /**
- * For a Procfile that links into another folder, releases up to 0.10.0 report the link's target as their source.
+ * For a Procfile that links into another folder, releases up to 0.10.0 report the link's target as the run's source.
  * Resolves to the link, or to null for any other run. If a cleaner has deleted the note, this asks the run.
  */
 export async function linkOf(socket: string, { pid, source: reported }: RunStatus): Promise<string | null> {

@@ -59,7 +59,7 @@ async function show(
   return code;
 }
 
-/** Calls `listener` repeatedly while no observation arrives, and once when they arrive again. */
+/** Calls `listener` repeatedly while no observation arrives, and once when observations arrive again. */
 function watchSilence(connection: DashboardConnection, listener: (isSilent: boolean) => void): void {
   let previous = connection.observation();
   let wasSilent = false;

@@ -80,7 +80,10 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   return command.supervises === true ? process.exit(code) : code;
 }
 
-/** In a deleted working folder, as after `git worktree remove`, an absolute `basedir` takes its place. Without such a flag, this throws there. */
+/**
+ * In a deleted working folder, as after `git worktree remove`, an absolute `basedir` takes the working folder's place.
+ * Without such a flag, this throws there.
+ */
 function leaveDeletedFolder(basedir: string | null): void {
   try {
     process.cwd();
@@ -90,7 +93,7 @@ function leaveDeletedFolder(basedir: string | null): void {
   }
 }
 
-/** Returns a `Report` that prints each qualifier as a hint, and adds it to `hints`. An unused flag spoils no pass. */
+/** Returns a `Report` that prints each qualifier as a hint, and adds the hint to `hints`. An unused flag spoils no pass. */
 function reportAsHints(hints: Hint[]): Report {
   return (notice) => {
     const shown = isQualifier(notice) ? ({ ...notice, level: 'hint' } as const) : notice;

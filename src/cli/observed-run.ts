@@ -1,4 +1,4 @@
-/** Fetches the observation of a run from its supervisor, for the commands that print it. */
+/** Fetches the observation of a run from its supervisor, for the commands that print the observation. */
 
 import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -19,7 +19,7 @@ export interface ObservedRun {
 }
 
 /**
- * Resolves to the observation of a run, or with `--endpoints` to that of a cluster when `watch` is done. The error is
+ * Resolves to the observation of a run, or with `--endpoints` to the observation of a cluster when `watch` is done. The error is
  * an exit code, and the user has been told why.
  */
 export async function observedCluster(
@@ -40,7 +40,7 @@ export async function observedCluster(
   return observation === undefined ? err(failed(versionMismatch(target.value))) : ok({ status, observation });
 }
 
-/** Returns a warning that earlier events are gone. Use it when there are as many events as a run keeps. */
+/** Returns a warning that earlier events are gone. Use the warning when there are as many events as a run keeps. */
 export function eventsGone(firstMs: number): Qualifier {
   return qualifier(
     'other-command',

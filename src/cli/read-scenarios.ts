@@ -1,4 +1,4 @@
-/** Reads and lints the scenarios of a command line. Their warnings are printed, and stay in their `qualifiers`. */
+/** Reads and lints the scenarios of a command line. The scenarios' warnings are printed, and stay in each file's `qualifiers`. */
 
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ export function clusterFlags(flags: ClusterFlags & RemoteValues): ClusterFlags {
   return { ...flags, procfile, remote: remoteOptions(flags, process.cwd()) };
 }
 
-/** Returns the YAML files in a folder, sorted by name, or the path itself if it is not a folder with YAML files. */
+/** Returns the YAML files in a folder, sorted by name, or the path itself if the path is not a folder with YAML files. */
 export function scenarioFilesAt(path: string): readonly string[] {
   const names = tryOr(() => readdirSync(path), []).filter((name) => /^(?!\.|clusterctl\.).*\.ya?ml$/.test(name));
   names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
@@ -53,7 +53,7 @@ export async function readScenarios(
   return good.length < Math.max(1, files.length) ? err(problems) : ok(good);
 }
 
-/** Adds hints that have been printed to the qualifiers of a file, so that its result lists them. */
+/** Adds hints that have been printed to the qualifiers of a file, so that the file's result lists the hints. */
 export function withHints<File extends ScenarioFile>(file: File, hints: readonly Hint[]): File {
   return { ...file, qualifiers: [...hints, ...(file.qualifiers ?? [])] };
 }

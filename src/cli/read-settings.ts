@@ -18,7 +18,7 @@ import { fileFlags, projectFlags } from './shared-flags.ts';
 /** The values of flags, keyed by their long names. */
 type Given = ReadonlyMap<string, unknown>;
 
-/** A setting of a file, and what sets the flag instead of it. `beatenBy` is null if the setting is used. */
+/** A setting of a file, and what sets the flag instead of the setting. `beatenBy` is null if the setting is used. */
 export interface ExplainedSetting extends FileSetting {
   readonly beatenBy: string | null;
 }
@@ -57,7 +57,7 @@ export async function withSettingsFiles(given: Given, report: Report): Promise<R
 
 /**
  * Under overmind's rules, adds the OVERMIND_ variables, which override the settings files. Call this in `--basedir`.
- * `mode` is that of `withDeclaredProcfile`.
+ * `mode` has the same meaning as in `withDeclaredProcfile`.
  */
 export async function withOvermind(
   typed: Given,
@@ -72,7 +72,7 @@ export async function withOvermind(
     await import('../run/read-env.ts'),
     await import('./overmind-settings.ts'),
   ];
-  const variables = readEnvFiles({ ...options, envRules }, () => {}); // the command reads them again, and says what is wrong
+  const variables = readEnvFiles({ ...options, envRules }, () => {}); // the command reads the env files again, and says what is wrong
   const { settings, problems } = overmindSettings(variables.ok ? variables.value : [], process.env);
   // The parent of a detached run would say the same.
   if (process.env[detachedVariable] === undefined) reportProblems(problems, report);
@@ -81,8 +81,8 @@ export async function withOvermind(
 }
 
 /**
- * Adds the Procfile of `clusterctl.yaml`, unless a flag or a settings file names one. Call this in `--basedir`.
- * A command such as `stop` must not wait for the writer of a pipe, so it takes `peek`.
+ * Adds the Procfile of `clusterctl.yaml`, unless a flag or a settings file names a Procfile. Call this in `--basedir`.
+ * A command such as `stop` must not wait for the writer of a pipe, so such a command takes `peek`.
  */
 export async function withDeclaredProcfile(
   { given, fileDefaults }: Settled,

@@ -6,7 +6,7 @@ import { type Values, valuesOf } from './flags.ts';
 import { type RemoteValues, remoteOptions } from './remote-flags.ts';
 import { runFlags } from './shared-flags.ts';
 
-/** goreman's default when there is no `-p`. Giving it explicitly does not name another supervisor. */
+/** goreman's default when there is no `-p`. Giving this port explicitly does not name another supervisor. */
 const goremanPort = 8555;
 
 /** Undeclared flags have their defaults. `names` are the entries or instances to run; empty means all. */

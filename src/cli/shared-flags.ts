@@ -27,11 +27,11 @@ import { remoteFlags } from './remote-flags.ts';
 export type ColourChoice = 'auto' | 'always' | 'never';
 
 const historyFilesMax = 100;
-/** Size limits of a history file: a smaller one would rotate at every chunk, and a reader must hold a whole one. */
+/** Size limits of a history file: a smaller file would rotate at every chunk, and a reader must hold a whole file. */
 const historySizeMin = 64 * 1024;
 const historySizeMax = 1024 * 1024 * 1024;
 
-/** Every command takes these. */
+/** Every command takes these flags. */
 export const commonFlags = {
   help: { ...switchFlag('Print help'), aliases: ['h'] },
   version: { ...switchFlag('Print the version'), aliases: ['v'] },
@@ -82,7 +82,7 @@ export const formationFlags = {
   }),
 };
 
-/** Everything that describes the processes, whoever supervises them. */
+/** Everything that describes the processes, whoever supervises the processes. */
 export const processFlags = {
   ...fileFlags,
   ...formationFlags,
@@ -134,7 +134,7 @@ export const scenarioFlags = {
   ...remoteFlags,
 };
 
-/** The options of a run. `run-options.ts` turns their values into `RunOptions`. */
+/** The options of a run. `run-options.ts` turns the values of these flags into `RunOptions`. */
 export const runFlags = {
   ...processFlags,
   ...recoveryFlags,
@@ -222,7 +222,7 @@ export const styleFlags = {
   }),
 };
 
-/** How a run in this terminal is shown, and how it ends. */
+/** How a run in this terminal is shown, and how the run ends. */
 export const screenFlags = {
   ...styleFlags,
   ...grouped('Output', {
@@ -255,7 +255,7 @@ export const deadlineFlags = {
   },
 };
 
-/** What `export` calls the application, and how it is run. `.foreman` may set these. */
+/** What `export` calls the application, and how the application is run. `.foreman` may set these flags. */
 export const applicationFlags = {
   app: taking('NAME', textFlag('Name of the application (default app)')),
   user: taking('NAME', textFlag('User of the processes (default --app; empty for none)')),
@@ -289,7 +289,7 @@ function parseBasePort(text: string): Result<number | 'auto', string> {
   return port.ok ? port : err('expected a port number or auto');
 }
 
-/** Parses a signal, with or without SIG. `same` forwards the supervisor's signal, or SIGTERM if it got none. */
+/** Parses a signal, with or without SIG. `same` forwards the supervisor's signal, or SIGTERM if the supervisor got no signal. */
 function parseStopSignal(text: string): Result<'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'same', string> {
   if (text === 'same') return ok(text);
   const name = text.toUpperCase().replace(/^SIG/, '');

@@ -61,7 +61,7 @@ export const command = defineCommand({
 });
 
 async function check(run: RunOptions, flags: OutputValues): Promise<number> {
-  // Only `start` reports errors in env files, because they do not make the Procfile invalid.
+  // Only `start` reports errors in env files, because such errors do not make the Procfile invalid.
   const read = readEnvFiles(run, (notice) => isQualifier(notice) && warn(notice));
   const variables = read.ok ? read.value : [];
   // Nothing starts, so the state folder does not have to be trusted.
@@ -93,7 +93,7 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
   return printResult(flags, { version: 1, entries: names }, [`valid procfile detected (${names.join(', ')})`]);
 }
 
-/** Returns a sentence for each of our variables that an entry mentions, and that a run would not give it. */
+/** Returns a sentence for each of our variables that an entry mentions, and that a run would not give the entry. */
 function unsetIn({ planned, config, options, environment }: Omit<RunPlan, 'services'>): ReadonlySet<string> {
   const specs = planned.specs.map((spec) => ({ ...spec, ...processSettings(spec, config, options) }));
   const hasEtcd = specs.some(({ command, all }) => runsEtcdMember(command) || all.etcd.endpoint !== null);

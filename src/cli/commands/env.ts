@@ -1,5 +1,5 @@
 /**
- * `clusterctl env` prints what the env files add to the environment of the processes. With `--explain` it says why, and
+ * `clusterctl env` prints what the env files add to the environment of the processes. With `--explain` the command says why, and
  * also what settings files do to flags.
  */
 
@@ -32,7 +32,7 @@ export const command = defineCommand({
   example: 'clusterctl env --explain',
   flags: ownFlags,
   ignores(_, { explain }) {
-    const flags = Object.keys(explained).filter((name) => !(name in fileFlags)) as (keyof typeof ownFlags)[]; // all are its keys
+    const flags = Object.keys(explained).filter((name) => !(name in fileFlags)) as (keyof typeof ownFlags)[]; // all names are keys of ownFlags
     return explain ? null : { form: 'env without --explain', flags };
   },
   async run({ flags, settings }) {
@@ -112,12 +112,12 @@ interface Configured {
   readonly value: string;
 }
 
-/** Returns what `clusterctl.yaml` sets, or nothing if it or the Procfile is missing or invalid. */
+/** Returns what `clusterctl.yaml` sets, or nothing if that file or the Procfile is missing or invalid. */
 async function configured(options: RunOptions, shared: readonly Variable[]): Promise<Configured[]> {
   const plan = await planWithConfig(options, shared, { report: () => {}, checkKeys: keyProblems });
   if (!plan.ok) return [];
   const { planned, config } = plan.value;
-  // The plan also keeps the shared variables that it fills in for each process in the settings.
+  // The plan also keeps the shared variables that the plan fills in for each process in the settings.
   const ofShared = effectiveTemplates(shared.filter(({ template }) => template !== undefined));
   return planned.all.flatMap((spec) =>
     Object.entries(processSettings(spec, config, options).all.env)

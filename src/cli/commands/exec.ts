@@ -59,7 +59,7 @@ export const command = defineCommand({
 });
 
 /**
- * Resolves to the exit code of the command, or to 128 plus the number of the signal that killed it. `others` are the
+ * Resolves to the exit code of the command, or to 128 plus the number of the signal that killed the command. `others` are the
  * arguments that the caller accepts in place of a command.
  */
 export async function exec(
@@ -80,13 +80,13 @@ export async function exec(
   adoptPipedFiles(ofRun?.pipes ?? {}, named);
   enterProject(given, ofRun?.cwd);
   const wanted = await withDeclaredFiles(ofRun === undefined ? given : withRunDefaults(given, ofRun));
-  // Inherited variables can override env files, and those of the run must not override `exec --env .env.test`.
+  // Inherited variables can override env files, and the variables of the run must not override `exec --env .env.test`.
   const hasOtherFiles = given.envFiles !== null && ofRun !== undefined && !areEnvFilesOfRun(given.envFiles, ofRun);
   const inherited = { ...(!hasOtherFiles && ofRun?.variables), ...process.env };
   const variables = readEnvFiles(wanted, warn, { environment: inherited });
   if (!variables.ok) return exitCode[variables.error];
   const read = await readConfig(wanted, { report: warn, checkKeys: () => [], environment: inherited }, variables.value);
-  // A broken file is an error only if the user has named it, because the command may need nothing of it.
+  // A broken file is an error only if the user has named the file, because the command may need nothing from the file.
   if (!read.ok && given.config !== null) return exitCode[read.error];
   if (!read.ok)
     complain(`${program} runs without the variables of ${configFile(wanted)}: fix the errors above to load them`);
@@ -100,8 +100,8 @@ export async function exec(
   const etcd = etcdFor(wanted, environment['PATH'] ?? '', false);
   if (!etcd.ok) return failed(etcd.error);
   const etcds = run?.status.processes.map(({ endpoint }) => ({ endpoint })) ?? [];
-  // The caller's variables take precedence, as in `DATABASE_URL=test clusterctl exec …`, unless the file extends them.
-  // Otherwise a PATH in the file would never apply, since every shell sets one.
+  // The caller's variables take precedence, as in `DATABASE_URL=test clusterctl exec …`, unless the file extends those variables.
+  // Otherwise a PATH in the file would never apply, since every shell sets PATH.
   const own = Object.entries(settingsEnv(settings, { ...environment, PATH: etcd.value.path })).filter(
     ([key]) =>
       process.env[key] === undefined ||

@@ -88,7 +88,7 @@ interface Generated {
   prepare?(): void;
 }
 
-/** Plans with fixed ports, because those that are free on this machine mean nothing on another. */
+/** Plans with fixed ports, because the ports that are free on this machine mean nothing on another machine. */
 async function planExport(options: RunOptions, variables: readonly Variable[]): ReturnType<typeof planWithConfig> {
   const reader = { report: warn, checkKeys: keyProblems, environment: exportedEnvironment };
   const plan = await planWithConfig(options, variables, reader);

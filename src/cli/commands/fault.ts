@@ -1,4 +1,4 @@
-/** `clusterctl fault VERB …` breaks the processes of a running supervisor, and heals them. */
+/** `clusterctl fault VERB …` breaks the processes of a running supervisor, and heals the faults. */
 
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';

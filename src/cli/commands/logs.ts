@@ -1,4 +1,4 @@
-/** `clusterctl logs` prints what the processes of a run have printed, while it runs and afterwards. */
+/** `clusterctl logs` prints what the processes of a run have printed, during the run and afterwards. */
 
 import { accessSync, constants } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
@@ -29,7 +29,7 @@ const followIntervalMs = 100;
 /** Where the log history is. */
 interface HistoryFolder {
   readonly folder: string;
-  /** The run that writes it. Null if it has ended. */
+  /** The run that writes the history. Null if the run has ended. */
   readonly run: ControlTarget | null;
   /** What that run was, if it has ended. */
   readonly source?: Source;
@@ -123,7 +123,7 @@ async function entriesOf(
   return names.map((name) => (procfile.ok && !known.includes(name) ? entryCalled(name, procfile.value.entries) : name));
 }
 
-/** Returns the folder of the run that is here now, or else of the last one. */
+/** Returns the folder of the run that is here now, or else of the last run. */
 async function folderHere(flags: OwnValues): Promise<Result<HistoryFolder, string>> {
   const run = await findRunHere(flags);
   if (run !== null) return folderOf(run);

@@ -1,4 +1,4 @@
-/** `clusterctl status` shows the processes of a run. With `--cluster` it shows the members of its clusters. */
+/** `clusterctl status` shows the processes of a run. With `--cluster` the command shows the members of the run's clusters. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { plainText } from '../../base/plain-text.ts';

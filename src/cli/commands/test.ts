@@ -1,4 +1,4 @@
-/** `clusterctl test -- CMD…` starts everything, runs a command when it is ready, and stops everything. */
+/** `clusterctl test -- CMD…` starts everything, runs a command when everything is ready, and stops everything. */
 
 import { lenientPolicy, mergedPolicy } from '../../base/qualifier.ts';
 import { ok } from '../../base/result.ts';
@@ -54,7 +54,7 @@ export const command = defineCommand({
   run: (invocation) => test(invocation),
 });
 
-/** Resolves to the exit code of the command, or to the reason why it never ran, as an exit code. */
+/** Resolves to the exit code of the command, or to the reason why the command never ran, as an exit code. */
 async function test({ words, flags, typed, settings }: Invocation<typeof ownFlags>): Promise<number> {
   if (words.join('').trim() === '') return misused('test needs a command: clusterctl test --members 3 -- npm test');
   const warningPolicy = mergedPolicy(lenientPolicy, policyOf(flags));

@@ -45,7 +45,7 @@ export function containerUnits(exported: Exported): readonly Unit[] {
 
 /**
  * Returns an instance without the paths and addresses of this machine. `ports` has the variables for the ports of all
- * instances, and `path` is what a PATH in its settings extends.
+ * instances, and `path` is what a PATH in the instance's settings extends.
  */
 function portableUnit(
   spec: Spec,
@@ -56,7 +56,7 @@ function portableUnit(
   const { all, cwd, ports: named, graceMs, stopSignal } = processSettings(spec, config, options);
   const finishes = (other: Spec) => processSettings(other, config, options).all.ready?.type === 'finished';
   const needed = dependenciesOf(config, spec, specs);
-  // It gets only the ports that its command mentions. Otherwise every new entry would change the files of all others.
+  // The instance gets only the ports that its command mentions. Otherwise every new entry would change the files of all other entries.
   const used = Object.entries(ports).filter(([name]) => referencedVariables(spec.command).includes(name));
   const templates = withValues(settingsEnv(all, { ...added, PATH: path, ...spec.env }), ports);
   const own = { ...Object.fromEntries(used), ...spec.env, ...filledIn(templates, {}) };
@@ -86,7 +86,7 @@ function portableUnit(
   };
 }
 
-/** Resolves to all instances, with the PATH, the data folders and the addresses that they need on this machine. */
+/** Resolves to all instances, with the PATH, the data folders and the addresses that the instances need on this machine. */
 export async function localUnits(exported: Exported): Promise<Result<readonly Unit[], string>> {
   const { specs, config, added, options } = exported;
   const mentionsEtcd = (spec: Spec) => /\betcd(?:ctl|utl)?\b/.test(spec.command);
@@ -156,7 +156,7 @@ export function settingsLeftOut(format: ExportFormat | ExportEngine, exported: E
 }
 
 /**
- * Returns `ours` if the command mentions a program that is only there, such as one of nvm, rbenv or node_modules/.bin.
+ * Returns `ours` if the command mentions a program that is only there, such as a program of nvm, rbenv or node_modules/.bin.
  * Such a program may need others from there. Returns null if the PATH of the system is enough.
  */
 function servicePath(command: string, ours: string): string | null {

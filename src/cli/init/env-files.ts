@@ -16,11 +16,11 @@ export const dotenvFiles = ['.env.development.local', '.env.local', '.env.develo
 interface NeededRules {
   /** Undefined if the default rules will do. */
   readonly envRules: 'compose' | undefined;
-  /** Lines for the user, about the values that Compose's rules change although they did not ask for those rules. */
+  /** Lines for the user, about the values that Compose's rules change although the user did not ask for those rules. */
   readonly notes: readonly string[];
 }
 
-/** Skips files and lines that cannot be read; `start` reports those. The rules decide which file wins. */
+/** Skips files and lines that cannot be read; `start` reports those problems. The rules decide which file wins. */
 export function variablesInFiles(files: readonly string[], rules: EnvRules = defaultEnvRules): Record<string, string> {
   return effective(mergeEnvFiles(parsedFiles(files, rules, {}), {}, rules));
 }
@@ -33,7 +33,7 @@ export function uncopiedExample(): string | undefined {
 }
 
 /**
- * Chooses Compose's rules if they accept all files, and mend a line that the default rules get wrong. An example stands
+ * Chooses Compose's rules if those rules accept all files, and mend a line that the default rules get wrong. An example stands
  * in for a missing `.env`.
  */
 export function neededRules(names: readonly string[]): NeededRules {
@@ -53,7 +53,7 @@ export function neededRules(names: readonly string[]): NeededRules {
   return { envRules: 'compose', notes };
 }
 
-/** Says whether Compose's rules mend a line of the file, and which `others` of its variables they change. */
+/** Says whether Compose's rules mend a line of the file, and which `others` of the file's variables those rules change. */
 function comparison(usual: EnvFile, underCompose: EnvFile) {
   const { file, assignments, problems } = usual;
   const values = new Map(underCompose.assignments.map(({ line, value }) => [line, value]));

@@ -1,4 +1,4 @@
-/** Finds what would keep a stack from starting on this machine. It runs none of the project's commands. */
+/** Finds what would keep a stack from starting on this machine. Runs none of the project's commands. */
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
@@ -12,7 +12,7 @@ import type { Stack, StackProcess } from './stack.ts';
 const bundled = ['etcd', 'etcdctl', 'etcdutl'];
 const plainPath = /^[\w./][\w./+-]*$/;
 
-/** Returns one line for each thing that is missing, with the processes that need it. */
+/** Returns one line for each thing that is missing, with the processes that need that thing. */
 export function missingFor({ processes }: Stack): string[] {
   const needers = new Map<string, Set<string>>();
   for (const one of processes)
@@ -30,7 +30,7 @@ function* missingOf({ command, settings: { cwd = '.', env, envFile } }: StackPro
     .filter((one) => one !== '');
   const path = folders.map((folder) => resolve(cwd, folder)).join(delimiter);
   let folder = cwd;
-  // One program of a line may make the files that the next one needs.
+  // One program of a line may make the files that the next program needs.
   let isFirst = true;
   for (const [word = '', operand = ''] of commandsIn(command)) {
     if (word === 'cd' && plainPath.test(operand)) {
@@ -45,7 +45,7 @@ function* missingOf({ command, settings: { cwd = '.', env, envFile } }: StackPro
   }
 }
 
-/** Yields the words of each command of a line, from its program on, until one changes PATH. `?` stands for what is quoted or substituted. */
+/** Yields the words of each command of a line, from its program on, until a command changes PATH. `?` stands for what is quoted or substituted. */
 function* commandsIn(line: string): Generator<readonly string[]> {
   for (let rest = line; rest !== ''; ) {
     const { end, operator } = firstCommand(rest);

@@ -1,4 +1,4 @@
-/** Reads a Procfile, with the port and the env files that foreman or overmind would use for it. */
+/** Reads a Procfile, with the port and the env files that foreman or overmind would use for that Procfile. */
 import { existsSync } from 'node:fs';
 import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -50,7 +50,7 @@ export function fromProcfile(file: string, content: string): Result<Stack, reado
   });
 }
 
-/** Returns the Procfile that `bin/dev` or overmind's settings name, if it is in the working folder. */
+/** Returns the Procfile that `bin/dev` or overmind's settings name, if that Procfile is in the working folder. */
 export function chosenProcfile(): string | undefined {
   const [, ofOvermind] = /^(?:\.\/)?([\w.-]+)$/.exec(overmindVariables()['OVERMIND_PROCFILE'] ?? '') ?? [];
   return parseLauncher(readIfThere(launcherFile)).procfile ?? ofOvermind;
@@ -64,7 +64,7 @@ function overmindVariables(): Readonly<Record<string, string>> {
   return Object.fromEntries(variables.filter(([name]) => name.startsWith('OVERMIND_')));
 }
 
-/** A Procfile that does not use the project's `dev` script is often the one for production. */
+/** A Procfile that does not use the project's `dev` script is often the Procfile for production. */
 function unusedDevScript(procfile: string): readonly string[] {
   const manifest = readPackage('.');
   const script = manifest.ok ? manifest.value.scripts.get('dev') : undefined;
@@ -73,7 +73,7 @@ function unusedDevScript(procfile: string): readonly string[] {
   return ['package.json: the script dev is not run: check that the Procfile is meant for development'];
 }
 
-/** Names the variables whose value differs under foreman, because of their syntax or because the shell sets them. */
+/** Names the variables whose value differs under foreman, because of their syntax or because the shell sets those variables. */
 function foremanDifferences(file: string): readonly string[] {
   const ours = { ...variablesInFiles([file]), ...process.env };
   const theirs = variablesInFiles([file], 'foreman');

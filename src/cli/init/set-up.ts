@@ -1,4 +1,4 @@
-/** Sets up the working folder: finds its processes, and writes the files that it does not have yet. */
+/** Sets up the working folder: finds its processes, and writes the files that the folder does not have yet. */
 
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -36,7 +36,7 @@ export interface SetUp {
   readonly missing: readonly string[];
 }
 
-/** The first of these files that exists is read. Beside a Procfile.dev, the Procfile is the one for production. */
+/** The first of these files that exists is read. Beside a Procfile.dev, the Procfile is meant for production. */
 const readers = {
   'Procfile.dev': fromProcfile,
   [defaultProcfile]: fromProcfile,
@@ -62,7 +62,7 @@ export function findStack(): Result<Stack, readonly Problem[]> {
   return ok(withServices(found.procfile === undefined ? withNeededRules(found) : found));
 }
 
-/** The reader of a Procfile chooses the rules itself, because its port and the order of its files depend on the rules. */
+/** The reader of a Procfile chooses the rules itself, because the stack's port and the order of the env files depend on the rules. */
 function withNeededRules(stack: Stack): Stack {
   const own = stack.processes.flatMap(({ settings: { envFile } }) => (typeof envFile === 'string' ? envFile : []));
   const { envRules, notes } = neededRules([...new Set([...(stack.project.envFiles ?? ['.env']), ...own])]);
@@ -106,7 +106,7 @@ function withServices(stack: Stack): Stack {
   };
 }
 
-/** Returns the name of the working folder, and those that its manifests give the project. */
+/** Returns the name of the working folder, and the names that the folder's manifests give the project. */
 function projectNames(): readonly string[] {
   const names = [
     basename(process.cwd()),
@@ -136,7 +136,7 @@ function configuredServers({ processes }: Stack, env: EnvironmentVariables): Con
   return { urls: found.flatMap(({ urls }) => urls), notes: found.flatMap(({ notes }) => notes) };
 }
 
-/** Writes the files of a stack, and overwrites none. Throws if one cannot be written. */
+/** Writes the files of a stack, and overwrites none. Throws if a file cannot be written. */
 export function setUp(stack: Stack): SetUp {
   const { sources, processes, procfile = defaultProcfile } = stack;
   const config = configFile(defaultOptions);

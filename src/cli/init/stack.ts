@@ -1,4 +1,4 @@
-/** What `init` has learnt about a project, whichever file it comes from. Pure. */
+/** What `init` has learnt about a project, whichever file the information comes from. Pure. */
 
 import type { WrittenConfig } from '../../supervisor/config/schema.ts';
 import type { RawSettings } from '../../supervisor/config/setting-table.ts';
@@ -7,7 +7,7 @@ import { isOurs, protect } from '../../supervisor/env-file/template.ts';
 export interface Stack {
   /** The files that the processes come from. */
   readonly sources: readonly string[];
-  /** The project's own Procfile. Absent if one has to be written. */
+  /** The project's own Procfile. Absent if a Procfile has to be written. */
   readonly procfile?: string;
   /** The top-level keys of `clusterctl.yaml`. */
   readonly project: Pick<WrittenConfig, 'procfile' | 'envFiles' | 'envRules' | 'basePort' | 'services'>;
