@@ -20,7 +20,7 @@ import { configFile, type Reader } from './read-config.ts';
 import type { Refusal } from './report.ts';
 import { portVariables } from './variables.ts';
 
-/** Reserves ports for all entries, including those that the run leaves out. Other plans are returned unchanged. */
+/** Reserves ports for all entries, including the entries that the run leaves out. Other plans are returned unchanged. */
 export async function withAutoPorts(plan: RunPlan, reader: Reader): Promise<Result<RunPlan, Refusal>> {
   const { options, config } = plan;
   if (options.basePort !== 'auto') return ok(plan);
@@ -54,7 +54,7 @@ export async function withAutoPorts(plan: RunPlan, reader: Reader): Promise<Resu
   return moved;
 }
 
-/** Says which literal ports have moved, and what to change where one still ties the checkouts together. */
+/** Says which literal ports have moved, and what to change where a literal port still ties the checkouts together. */
 async function* movedPortNotices(original: RunPlan, moved: RunPlan): AsyncGenerator<string | Qualifier> {
   let mentions: readonly PortMention[] | undefined;
   for (const spec of moved.planned.specs.filter(({ instance }) => instance === 1)) {
@@ -93,7 +93,7 @@ async function* movedPortNotices(original: RunPlan, moved: RunPlan): AsyncGenera
   }
 }
 
-/** Returns the PORT that a process has without `--base-port auto`, or null if it is fixed or probably unused. */
+/** Returns the PORT that a process has without `--base-port auto`, or null if the PORT is fixed or probably unused. */
 function usualPort(spec: Spec, { options, config, environment }: RunPlan): number | null {
   const { PORT } = environment;
   const { basePort, setPorts } = withBasePort(

@@ -1,4 +1,4 @@
-/** The certificates of a run whose clusters use TLS: one authority, a certificate for all members, and one for clients. */
+/** The certificates of a run whose clusters use TLS: one authority, a certificate for all members, and a certificate for clients. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Issued, newAuthority } from '../base/certificates/authority.ts';
@@ -20,9 +20,9 @@ export interface ClusterCertificates {
   readonly client: Certificates;
 }
 
-/** Longer than anybody keeps a cluster for tests, so that nothing has to renew them. */
+/** Longer than anybody keeps a cluster for tests, so that nothing has to renew the certificates. */
 const validityMs = 10 * 365 * 24 * 60 * 60_000;
-/** Members listen on this machine only. Those on the fault fabric know each other by its addresses. */
+/** Members listen on this machine only. Members on the fault fabric know each other by the fabric's addresses. */
 const memberHosts = [
   'localhost',
   '127.0.0.1',
@@ -36,7 +36,7 @@ export function keptCertificates(stateDir: string): ClusterCertificates | null {
   return existsSync(paths.client.cacert) ? paths : null; // this file is written last
 }
 
-/** Returns the files with which clients reach a member, as far as they are known. Null if it has no TLS. */
+/** Returns the files with which clients reach a member, as far as the files are known. Null if the member has no TLS. */
 export function clientCertificates({
   url,
   cacert,
@@ -72,10 +72,10 @@ export function makeCertificates(stateDir: string): void {
     writeFileSync(path, text, isSecret ? { mode: 0o600 } : {});
 }
 
-/** Returns new contents for the files of this state folder, or null if it has none. Writes nothing. */
+/** Returns new contents for the files of this state folder, or null if the folder has no certificates. Writes nothing. */
 export function renewedCertificates(stateDir: string): NewCertificates | null {
   const paths = keptCertificates(stateDir);
-  // Some programs tell the old authority from the new one only by its name.
+  // Some programs tell the old authority from the new authority only by its name.
   return paths === null ? null : newCertificates(paths, `clusterctl ${new Date().toISOString()}`);
 }
 
@@ -118,14 +118,14 @@ export function generatedEnv(
   stateDir: string,
 ): Record<string, string> {
   const env = memberEnv(cluster, member, memberDataDir(stateDir, member.name));
-  // Members remember the addresses of their peers, so a cluster that has begun with certificates keeps them.
+  // Members remember the addresses of their peers, so a cluster that has begun with certificates keeps the certificates.
   const certificates = cluster.peers.scheme === 'https' ? keptCertificates(stateDir) : null;
   return certificates === null ? env : { ...env, ...securedEnv(certificates, env) };
 }
 
 /**
- * Returns the variables that make a member serve TLS only, and ask clients and peers for a certificate. `env` has its other variables. The
- * supervisor finds the client certificate in the ETCDCTL_ variables when it asks the member for its status.
+ * Returns the variables that make a member serve TLS only, and ask clients and peers for a certificate. `env` has the member's other variables. The
+ * supervisor finds the client certificate in the ETCDCTL_ variables when it asks the member for the member's status.
  */
 function securedEnv(
   { member, client }: ClusterCertificates,
@@ -143,7 +143,7 @@ function securedEnv(
   return { ...Object.fromEntries(secured), ...flags('ETCD_'), ...flags('ETCD_PEER_'), ...clientEnv(client) };
 }
 
-/** Returns the variables that make etcdctl, and programs that follow it, use these certificates. */
+/** Returns the variables that make etcdctl, and programs that follow etcdctl's conventions, use these certificates. */
 export function clientEnv({ cacert, cert, key }: Certificates): Record<string, string> {
   return { ETCDCTL_CACERT: cacert, ETCDCTL_CERT: cert, ETCDCTL_KEY: key };
 }

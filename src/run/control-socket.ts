@@ -1,6 +1,7 @@
 /**
- * Keeps a run reachable at the private socket of its source. Another run may have the socket first, the system deletes the socket and its
- * note at a logout or after some days, and the source changes if its folder is renamed. So the run checks all of that now and then.
+ * Keeps a run reachable at the private socket of its source. Another run may have the socket first, the system deletes
+ * the socket and its note at a logout or after some days, and the source changes if the source's folder is renamed. So
+ * the run checks the socket, the note and the source now and then.
  */
 import { dirname } from 'node:path';
 import { qualifier } from '../base/qualifier.ts';
@@ -16,7 +17,7 @@ import type { Report } from './report.ts';
 /** Where a run is now. */
 export interface RunPlace {
   readonly source: Source;
-  /** Commands in these folders find the run without naming it. A test has none, and leaves no note. */
+  /** Commands in these folders find the run without naming the run. A test has no such folders, and leaves no note. */
   readonly folders: readonly string[];
   /** The working folder of the supervisor. */
   readonly cwd: string;
@@ -26,7 +27,7 @@ export class ControlSocket {
   readonly #place: () => RunPlace;
   readonly #handler: Handler;
   readonly #report: Report;
-  /** The last server is the newest. Those before it have lost their path, but still serve their connections. */
+  /** The last server is the newest. The earlier servers have lost their path, but still serve their connections. */
   readonly #servers: ControlServer[] = [];
   /** The source and the path of the newest server, until the run leaves that socket. */
   #current: { readonly source: Source; readonly socket: string } | null = null;
@@ -48,7 +49,7 @@ export class ControlSocket {
     return this.#servers.at(-1)?.isReachable === true;
   }
 
-  /** Listens and renews the note, unless the socket belongs to another living run. Rejects if it cannot listen. */
+  /** Listens and renews the note, unless the socket belongs to another living run. Rejects if listening fails. */
   reconcile(): Promise<void> {
     if (this.#isClosed) return Promise.resolve();
     this.#reconciling ??= this.#reconcile(this.#place()).finally(() => {

@@ -76,9 +76,9 @@ export interface ControlledRun extends WatchedRun {
 }
 
 export interface RunControl {
-  /** True if others can reach the run through it. */
+  /** True if others can reach the run through this control. */
   readonly isOpen: boolean;
-  /** Call this periodically. It reopens the socket if it is missing, or if the run that owned it has ended. */
+  /** Call this periodically. Reopens the socket if the socket is missing, or if the run that owned the socket has ended. */
   reconcile(): void;
   close(): Promise<void>;
 }
@@ -89,7 +89,7 @@ interface ControlPort {
   keepToken(): void;
 }
 
-/** Opens the control. If that fails, says why, and the processes run without it. */
+/** Opens the control. If opening fails, says why, and the processes run without the control. */
 export async function openControl(
   run: ControlledRun,
   mux: LogMux,
@@ -220,7 +220,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       if (request.command === 'dashboard') return { ok: true, status: status(), dashboard: run.dashboardSetup };
       if (request.command === 'events' || request.command === 'lines') return { ok: true, status: status() };
       if (request.command === 'observation') {
-        // The Raft messages are left out, because there can be many, and they are useful only as they come.
+        // The Raft messages are left out, because there can be many, and the messages are useful only as they come.
         const observation = { ...(await observer.poll()), messages: [] };
         return { ok: true, status: status(), observation };
       }
@@ -323,7 +323,7 @@ async function onPort(
   report: Report,
 ): Promise<ControlPort> {
   const file = tokenFile === null ? tokenFileOf(source) : ok(resolve(tokenFile));
-  // Each run has a new token, unless the user keeps one, or another living run of the same source shares the file.
+  // Each run has a new token, unless the user keeps a token, or another living run of the same source shares the file.
   const isKept = tokenFile !== null || (await otherRun(source)) !== null;
   const token = file.ok ? (isKept ? readOrMakeToken : renewToken)(file.value) : file;
   if (!token.ok) throw new Error(token.error);

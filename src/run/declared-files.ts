@@ -9,8 +9,8 @@ import { configFile, configFolder, withEnvRules } from './read-config.ts';
 import { type Report, reportProblems } from './report.ts';
 
 /**
- * Fills in the Procfile, the env files and their rules, unless the options name them. With `peek`, a pipe that has not
- * been read counts as empty. `readConfig` reports errors in the file, so only a command that does not call it needs `report`.
+ * Fills in the Procfile, the env files and their rules, unless the options name these already. With `peek`, a pipe that has not
+ * been read counts as empty. `readConfig` reports errors in the file, so only a command that does not call `readConfig` needs `report`.
  */
 export async function withDeclaredFiles(
   options: RunOptions,

@@ -1,4 +1,4 @@
-/** Finds what an edit of the env files has brought that its author does not expect. */
+/** Finds what an edit of the env files has brought that the edit's author does not expect. */
 import { resolve } from 'node:path';
 import { groupBy } from '../base/group-by.ts';
 import { atPlace, type Qualifier, type QualifierCode } from '../base/qualifier.ts';
@@ -22,7 +22,7 @@ export function newEnvQualifiers(before: RunPlan, now: RunPlan): readonly Qualif
 }
 
 /**
- * Returns a warning for each file with an edit that the inherited environment overrides. direnv causes this: it exports
+ * Returns a warning for each file with an edit that the inherited environment overrides. direnv causes this: direnv exports
  * the variables of `.env`, and the supervisor keeps the values from its start.
  */
 export function overriddenEdits(before: RunPlan, now: RunPlan): readonly ControlWarning[] {

@@ -1,4 +1,4 @@
-/** Describes where the variables of a run come from, so that `clusterctl exec` can give a command the same ones. */
+/** Describes where the variables of a run come from, so that `clusterctl exec` can give a command the same variables. */
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { descriptorOf, pipedFiles } from '../base/files/piped-files.ts';

@@ -12,7 +12,7 @@ import type { RunOptions } from './options.ts';
 
 type EtcdOptions = Pick<RunOptions, 'etcd'>;
 
-/** Returns the chosen etcd. `path` is the base PATH. Unless an etcd is `needed`, the bundled one may be missing. */
+/** Returns the chosen etcd. `path` is the base PATH. Unless an etcd is `needed`, the bundled etcd may be missing. */
 export function etcdFor({ etcd }: EtcdOptions, path: string, needed: boolean): Result<EtcdChoice, string> {
   const bundled = bundledFolders();
   const chosen = bundled.ok ? chooseEtcd(etcd ?? 'bundled', bundled.value, path, process.cwd()) : bundled;
@@ -35,7 +35,7 @@ export function releaseEnvOf({
   );
 }
 
-/** Returns the variable that selects the recovery of bundled members, if the options or `clusterctl.yaml` set one. */
+/** Returns the variable that selects the recovery of bundled members, if the options or `clusterctl.yaml` set a recovery. */
 export function recoveryEnvOf(options: Pick<RunOptions, 'recovery'>, config: Config): Readonly<Record<string, string>> {
   const recovery = options.recovery ?? config.recovery;
   return recovery === undefined ? {} : { [recoveryVariable]: recovery };
@@ -52,7 +52,7 @@ export function recoveryProblem({ etcd, memberEtcds, remote, recovery }: RunOpti
 
 /** Returns a permanent folder to prepend to PATH for the chosen etcd, or null if PATH needs no change. */
 export function etcdFolder({ etcd }: EtcdOptions): Result<string | null, string> {
-  // This makes the checks. The folder that it creates for the processes of a run does not outlive that run.
+  // This makes the checks. The folder that `etcdFor` creates for the processes of a run does not outlive that run.
   const chosen = etcdFor({ etcd }, '', true);
   if (!chosen.ok) return chosen;
   chosen.value.close();

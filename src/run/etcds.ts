@@ -12,9 +12,9 @@ export class Etcds {
   readonly #usual: EtcdChoice;
   readonly #path: string;
   readonly #chosen = new Map<string, EtcdChoice>();
-  /** The releases that faults have chosen for members. They outlast a reload. */
+  /** The releases that faults have chosen for members. These choices outlast a reload. */
   readonly #releases = new Map<string, string | undefined>();
-  /** Includes those that are no longer used, because a process may still run in one of their folders. */
+  /** Includes the etcds that are no longer used, because a process may still run in one of their folders. */
   readonly #all: EtcdChoice[];
 
   private constructor(usual: EtcdChoice, path: string) {
@@ -23,7 +23,7 @@ export class Etcds {
     this.#all = [usual];
   }
 
-  /** Finds the programs that the options name. Unless one is `needed`, the bundled etcd may be missing. */
+  /** Finds the programs that the options name. Unless an etcd is `needed`, the bundled etcd may be missing. */
   static open({ options, environment, planned }: RunPlan, needed: boolean): Result<Etcds, string> {
     const path = environment['PATH'] ?? '';
     const usual = etcdFor(options, path, needed);
@@ -66,12 +66,12 @@ export class Etcds {
     return ok(() => void this.#chosen.set(name, before));
   }
 
-  /** Returns the variable that tells a process which release a fault has chosen for it, if one has. */
+  /** Returns the variable that tells a process which release a fault has chosen for the process, if any. */
   releaseEnv(name: string): Readonly<Record<string, string | undefined>> {
     return this.#releases.has(name) ? { [releaseVariable]: this.#releases.get(name) } : {};
   }
 
-  /** Lets a bundled member be this release from its next start on. Returns what takes that back. */
+  /** Lets a bundled member be this release from its next start on. Returns a function that undoes the choice. */
   chooseRelease(
     name: string,
     release: ReleaseName,
@@ -91,17 +91,17 @@ export class Etcds {
     return ok(() => set(before));
   }
 
-  /** Whether any of them offers an admin socket. */
+  /** Whether any etcd of the run offers an admin socket. */
   get haveBundled(): boolean {
     return this.#all.some(({ isBundled }) => isBundled);
   }
 
-  /** Whether any of them is real, so that only the fault fabric can put faults on its links. */
+  /** Whether any etcd of the run is real, so that only the fault fabric can put faults on its links. */
   get haveReal(): boolean {
     return this.#all.some(({ isProgram }) => isProgram);
   }
 
-  /** Removes what was created for them. */
+  /** Removes what was created for the etcds. */
   close(): void {
     for (const etcd of this.#all) etcd.close();
   }

@@ -126,7 +126,7 @@ export class SourceFiles implements RunFiles {
     if (!read.ok) return read;
     this.#options = options;
     this.#scaled = scaled;
-    // Others may be new in the files. They start with the next reload.
+    // Other processes may be new in the files. Those processes start with the next reload.
     const more = read.value.filter(
       ({ spec: { name, entry } }) =>
         (wanted.includes(name) || wanted.includes(entry)) && !this.#specs.some((spec) => spec.name === name),
@@ -135,7 +135,7 @@ export class SourceFiles implements RunFiles {
     return ok(more.map(({ process }) => process));
   }
 
-  /** Resolves to the names of the entries that the files have now, or to what is wrong with them. */
+  /** Resolves to the names of the entries that the files have now, or to what is wrong with the files. */
   async entries(): Promise<Result<readonly string[], string>> {
     const notices: Notice[] = [];
     const reader = { ...this.#reader, report: (notice: Notice) => void notices.push(notice) };
@@ -201,7 +201,7 @@ export class SourceFiles implements RunFiles {
     );
     const isChanged = ({ spec }: Prepared) => restart.includes(spec.name);
     reportAll(warningsOf(read.value.filter(isChanged)), this.#reader.report);
-    // What a generated member waits for is up to the faults that remove and replace it.
+    // What a generated member waits for is up to the faults that remove and replace the member.
     return ok(
       read.value
         .filter((prepared) => prepared.spec.cluster === null || isChanged(prepared))
@@ -209,7 +209,7 @@ export class SourceFiles implements RunFiles {
     );
   }
 
-  /** Resolves to the process as it would start now. It must be one that runs. */
+  /** Resolves to the process as it would start now. The process must be running. */
   async again(name: string): Promise<Result<ProcessSpec, string>> {
     const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);
     if (!read.ok) return read;

@@ -1,5 +1,5 @@
 /**
- * Watches what git, cleaners and installers do to the folders of a run. It replaces the files that the run can write
+ * Watches what git, cleaners and installers do to the folders of a run. The watch replaces the files that the run can write
  * again, says what is lost, and knows which processes cannot start.
  */
 import { statSync } from 'node:fs';
@@ -41,7 +41,7 @@ export class FolderWatch {
   readonly #run: WatchedFolders;
   readonly #workingFolder: WorkingFolder | null;
   readonly #dataFolders = new DataFolders();
-  /** The state folder, if it had data at the last check. */
+  /** The state folder, if the folder had data at the last check. */
   #filledFolderId: string | null = null;
   #loss: Loss | null = null;
   #wasIncomplete = false;
@@ -105,7 +105,7 @@ export class FolderWatch {
     return programWord(command) === 'etcd' ? missing : null;
   }
 
-  /** Returns why a request must not restart these processes, or null. They would not come back, or not with their data. */
+  /** Returns why a request must not restart these processes, or null. The processes would not come back, or not with their data. */
   restartProblem(processes: readonly SupervisedProcess[]): string | null {
     if (!this.check()) return this.#reported;
     const affected = this.#affected();
@@ -157,7 +157,7 @@ export class FolderWatch {
   }
 }
 
-/** Returns null if there is no such folder. The system may give a new folder the inode of a deleted one. */
+/** Returns null if there is no such folder. The system may give a new folder the inode of a deleted folder. */
 function folderIdOf(folder: string): string | null {
   return tryOr(() => {
     const { ino, birthtimeNs } = statSync(folder, { bigint: true });

@@ -1,4 +1,4 @@
-/** Releases up to 0.10.0 kept one log history for all checkouts that link the same Procfile. This finds a checkout's part in it. */
+/** Releases up to 0.10.0 kept one log history for all checkouts that link the same Procfile. This module finds a checkout's part in that history. */
 import { constants, cpSync, existsSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { qualifier } from '../base/qualifier.ts';
@@ -10,7 +10,7 @@ import { stateDirOf } from './options.ts';
 import type { Report } from './report.ts';
 import { isIgnoringItself } from './state-ignore.ts';
 
-/** Returns the folder of that history, if an earlier release has run this checkout. Otherwise the lines are those of others. */
+/** Returns the folder of that history, if an earlier release has run this checkout. Otherwise the lines belong to other checkouts. */
 export function formerHistory(source: Source): string | null {
   const former = formerSource(source);
   if (former === null || source.type !== 'procfile') return null;

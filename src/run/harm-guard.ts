@@ -1,4 +1,4 @@
-/** Passes on all notices of a run, and notices the warnings that end a test before it does more harm. */
+/** Passes on all notices of a run, and notices the warnings that end a test before the test does more harm. */
 import { isQualifier } from '../base/notice.ts';
 import { endedText, endsTest, lenientPolicy, type Qualifier } from '../base/qualifier.ts';
 import type { RunOptions } from './options.ts';

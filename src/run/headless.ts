@@ -15,7 +15,7 @@ import { configFile } from './read-config.ts';
 import type { Refusal, Report } from './report.ts';
 import type { Run } from './run.ts';
 
-/** Opens a run and passes it to `use`, which starts it. Afterwards the run is closed and its folders are removed, however `use` ends. */
+/** Opens a run and passes the run to `use`, which starts the run. Afterwards the run is closed and its folders are removed, however `use` ends. */
 export async function withHeadlessRun<T>(
   wanted: Partial<RunOptions>,
   report: Report,
@@ -54,7 +54,7 @@ async function removeFolders(isolated: IsolatedRun, run: Run | null, report: Rep
   }
 }
 
-/** Completes the options. With a Procfile, `members`, `etcdFlags` and `tls` describe the cluster beside it. */
+/** Completes the options. With a Procfile, `members`, `etcdFlags` and `tls` describe the cluster beside the Procfile. */
 export function headlessOptions(wanted: Partial<RunOptions>): RunOptions {
   const options = { ...defaultOptions, ...wanted, isIsolated: true };
   const { procfile, members, etcdFlags: flags, tls } = options;
@@ -65,7 +65,7 @@ export function headlessOptions(wanted: Partial<RunOptions>): RunOptions {
 
 /**
  * Closes a run, and kills the processes that `isKilled` chooses. A real leader would try for 7 s to hand over to members that are being ended
- * as well. What it has acknowledged is on disk.
+ * as well. What the leader has acknowledged is on disk.
  */
 export function closeQuickly(run: Run, isKilled: (spec: ProcessSpec) => boolean): Promise<void> {
   const closed = run.close();
@@ -86,7 +86,7 @@ export function noOutput(): Output {
 
 /**
  * Leaves out the files of the working folder that a cluster without a Procfile can do without. `.env` and `clusterctl.yaml` may have
- * settings for its members, but they count only if they are trusted, and `.env` only if it can be read.
+ * settings for the cluster's members, but the files count only if they are trusted, and `.env` only if it is readable.
  */
 function besideProject(options: RunOptions): RunOptions {
   const isTrusted = checkTrust(configFile(options), options).ok;

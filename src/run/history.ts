@@ -12,18 +12,18 @@ import type { Report } from './report.ts';
 export interface RunHistory {
   /** The folder of the history, or null if none is kept. */
   readonly folder: string | null;
-  /** The other process that holds the history of this source. The history can be opened once it exits. */
+  /** The other process that holds the history of this source. The history can be opened once that process exits. */
   readonly takenBy: number | null;
   /** Returns the writer for a process, which is the same each time. Null if there is no history. */
   writerOf(name: string): HistoryWriter | null;
   /** Returns why some output cannot be written at the moment, if so. */
   error(): string | undefined;
-  /** Call this regularly. It restores the files that have been deleted. */
+  /** Call this regularly. Restores the files that have been deleted. */
   reconcile(): void;
   close(): Promise<void>;
 }
 
-/** Opens the history of a source. Without `limits` there is none. If it cannot be opened, says why. */
+/** Opens the history of a source. Without `limits` there is no history. If the history cannot be opened, says why. */
 export function openHistory(source: Source, limits: HistoryLimits | null, report: Report): RunHistory {
   if (limits === null) return none;
   try {

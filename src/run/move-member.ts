@@ -17,7 +17,7 @@ interface MovingRun {
   readonly ports: ReadonlySet<number>;
 }
 
-/** The members use the new address from their next start on. Other processes keep their variables, as if these were their configuration. */
+/** The members use the new address from their next start on. Other processes keep their variables, as if the variables were their configuration. */
 export async function giveNewAddress(name: string, run: MovingRun): Promise<Result<void, string>> {
   const { options, clusters, processes, files, ports } = run;
   const members = await moveMember(clusters, name, ports, portOptions(options));
@@ -25,7 +25,7 @@ export async function giveNewAddress(name: string, run: MovingRun): Promise<Resu
   for (const process of processes.filter(({ spec }) => members.value.includes(spec.name))) {
     const next = await files.again(process.spec.name);
     if (!next.ok) return next;
-    // Whether a member joins its cluster, and waits for that, is up to the fault that replaces it.
+    // Whether a member joins its cluster, and waits to join, is up to the fault that replaces the member.
     const { env, dependsOn } = process.spec;
     const joining = Object.fromEntries(Object.keys(joiningEnv).map((variable) => [variable, env[variable]]));
     process.adopt({ ...next.value, env: { ...next.value.env, ...joining }, dependsOn });

@@ -62,7 +62,7 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
   }
 }
 
-/** Reports port conflicts, and returns false if one is fatal. Generated clusters have been checked already. */
+/** Reports port conflicts, and returns false if a conflict is fatal. Generated clusters have been checked already. */
 async function portsAreFree(prepared: readonly Prepared[], report: Report): Promise<boolean> {
   const others = prepared.filter(
     ({ spec, process }) => process.isManual !== true && (spec.cluster === null || process.port !== null),

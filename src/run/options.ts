@@ -27,7 +27,7 @@ export interface RunOptions {
   readonly members: number | null;
   /** More flags for the members of that cluster, in shell syntax. */
   readonly etcdFlags: string;
-  /** The generated cluster that runs with the Procfile. Null leaves its etcds as they are written. */
+  /** The generated cluster that runs with the Procfile. Null leaves the Procfile's etcds as they are written. */
   readonly procfileCluster: ProcfileCluster | null;
   /** A cluster that runs elsewhere. No process is an etcd then, and only a Procfile that is named runs. */
   readonly remote: RemoteOptions | null;
@@ -35,15 +35,15 @@ export interface RunOptions {
   readonly application: Application | null;
   /** How many instances of each entry run. */
   readonly formation: Formation | null;
-  /** The settings file, or false for none. The default is `clusterctl.yaml` beside the Procfile, if it exists. */
+  /** The settings file, or false for none. The default is `clusterctl.yaml` beside the Procfile, if that file exists. */
   readonly config: string | false | null;
-  /** The env files. The default is `.env`, if there is one. */
+  /** The env files. The default is `.env`, if that file exists. */
   readonly envFiles: EnvFileLists | null;
   /** Whether a `.env` that nobody has named is left out if it is invalid or not trusted. */
   readonly skipsBrokenDotenv?: true;
   /** Whose rules apply to env files and to PORT. The default is the setting `envRules`, or else goreman's rules. */
   readonly envRules: EnvRules | null;
-  /** The PORT of the first entry. A plan with `auto` has placeholder ports until `withAutoPorts` replaces them. */
+  /** The PORT of the first entry. A plan with `auto` has placeholder ports until `withAutoPorts` replaces the placeholders. */
   readonly basePort: number | 'auto' | null;
   /** Whether a web server gets its PORT in place of a literal port in its command. Set for `--base-port auto`. */
   readonly movesServerPorts?: boolean;
@@ -51,15 +51,15 @@ export interface RunOptions {
   readonly setPorts: boolean;
   /** The client port of the first member of a new generated cluster. */
   readonly clientPort: number | null;
-  /** Which `etcd` the processes find: `bundled`, `system`, or a path. The default is the bundled one. */
+  /** Which `etcd` the processes find: `bundled`, `system`, or a path. The default is the bundled etcd. */
   readonly etcd: string | null;
-  /** The release that the bundled programs are. Null leaves it to their environment. */
+  /** The release that the bundled programs are. Null leaves the release to the programs' environment. */
   readonly etcdVersion: ReleaseName | null;
-  /** The same for each member of the generated cluster, in their order. Empty if they do not differ. */
+  /** The same for each member of the generated cluster, in their order. Empty if the members do not differ. */
   readonly memberEtcds: readonly string[];
-  /** How bundled members recover from faults. Null leaves it to `clusterctl.yaml`, and then to their environment. */
+  /** How bundled members recover from faults. Null leaves the recovery to `clusterctl.yaml`, and then to the members' environment. */
   readonly recovery: Recovery | null;
-  /** Variables that are meant for this run. Those of the environment may be meant for others. */
+  /** Variables that are meant for this run. The variables of the environment may be meant for other runs. */
   readonly variables: Readonly<Record<string, string>>;
   readonly fabric: FabricChoice;
   /** Whether processes reach each other through the relay. */
@@ -68,13 +68,13 @@ export interface RunOptions {
   readonly realAddresses?: boolean;
   /** Whether all processes with a data folder run under the disk tracer. */
   readonly disks: boolean;
-  /** The faults that will be injected, if they are known. The run turns on at its start what they need. */
+  /** The faults that will be injected, if they are known. The run turns on at its start what the faults need. */
   readonly plannedFaults: readonly Injection[];
-  /** The folder of generated clusters. It also names the run if there is no Procfile. */
+  /** The folder of generated clusters. The folder also names the run if there is no Procfile. */
   readonly stateDir: string | null;
   /** Gives new generated clusters certificates of their own, for clients and peers. */
   readonly tls: boolean;
-  /** The file of `etcdctl snapshot save` with which generated clusters begin. They must have no data yet. */
+  /** The file of `etcdctl snapshot save` with which generated clusters begin. The clusters must have no data yet. */
   readonly snapshot: string | null;
   /** False lets the members of generated clusters make no syncs. The default is true. */
   readonly fsync?: boolean;
@@ -101,13 +101,13 @@ export interface RunOptions {
    * Allows concurrent runs of one Procfile or cluster: the run avoids default ports and is named by its state folder.
    */
   readonly isIsolated: boolean;
-  /** Nobody uses its clusters after the run, as in a trial of a search. */
+  /** Nobody uses the run's clusters after the run, as in a trial of a search. */
   readonly discardsData?: boolean;
-  /** Decides which harmful warnings end the run at once. The libraries set none: their next call fails instead. */
+  /** Decides which harmful warnings end the run at once. The libraries set no policy: their next call fails instead. */
   readonly warningPolicy?: WarningPolicy;
 }
 
-/** How to reach a remote cluster, and what may be done to it. Credentials default to etcdctl's variables. */
+/** How to reach a remote cluster, and what may be done to the cluster. Credentials default to etcdctl's variables. */
 export interface RemoteOptions {
   readonly endpoints: readonly string[];
   readonly cacert: string | null;
@@ -139,9 +139,9 @@ export interface Application {
   /** An absolute path. */
   readonly cwd: string;
   readonly env: Readonly<Record<string, string>>;
-  /** Whether it gets a free PORT, if `env` has none. */
+  /** Whether the application gets a free PORT, if `env` has none. */
   readonly hasPort: boolean;
-  /** With null, it is ready as soon as it runs. */
+  /** With null, the application is ready as soon as it runs. */
   readonly ready: ReadySetting | null;
 }
 
@@ -151,9 +151,9 @@ export interface ControlOptions {
   readonly socket: boolean;
   /** Listens on a loopback address as well. */
   readonly tcp: { readonly host: string; readonly port: number } | null;
-  /** The file with the token for that address. The default is one beside the socket. */
+  /** The file with the token for that address. The default is a file beside the socket. */
   readonly tokenFile: string | null;
-  /** Commands in these folders find the run without naming it, if it is their only one. */
+  /** Commands in these folders find the run without naming the run, if no other run has that folder. */
   readonly folders?: readonly string[];
 }
 

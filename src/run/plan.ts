@@ -1,4 +1,4 @@
-/** Reads the files of a run. They say what to run, and with which settings. */
+/** Reads the files of a run. The files say what to run, and with which settings. */
 
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { withPipes } from '../base/files/piped-files.ts';
@@ -34,7 +34,7 @@ import { type Refusal, reportAll } from './report.ts';
 import { planServices } from './services.ts';
 
 export interface RunPlan {
-  /** Its `names` have the members of each group in place of the group. */
+  /** The `names` of these options have the members of each group in place of the group. */
   readonly options: RunOptions;
   /** The environment of this process, with the variables of env files. */
   readonly environment: EnvironmentVariables;

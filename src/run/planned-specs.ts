@@ -33,7 +33,7 @@ import { withEnvRules } from './read-config.ts';
 import { readProcfile } from './read-procfile.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
 
-/** Returns options that also run the given entries, instances or members. `entries` are those of the Procfile. */
+/** Returns options that also run the given entries, instances or members. `entries` are the entries of the Procfile. */
 export function alsoRunning(options: RunOptions, more: readonly string[], entries: readonly string[]): RunOptions {
   const { names, formation } = options;
   const counted = formation === null ? options : alsoCounted(options, formation, more, entries);
@@ -59,7 +59,7 @@ export function withAll(options: RunOptions): RunOptions {
   return { ...options, names: [], formation: { counts, others: Math.max(1, formation.others) } };
 }
 
-/** Returns the names to add to a run so that it has all direct and indirect dependencies of `names`. */
+/** Returns the names to add to a run so that the run has all direct and indirect dependencies of `names`. */
 export function neededBy(
   names: readonly string[],
   all: readonly Spec[],
@@ -219,7 +219,7 @@ function chosenMembers(
   return err('failed');
 }
 
-/** Returns options with a base port: their own, or else that of the files. `added` are the variables of env files. */
+/** Returns options with a base port: the options' own base port, or else the base port of the files. `added` are the variables of env files. */
 export function withBasePort(options: RunOptions, config: Config, added: Readonly<Record<string, string>>): RunOptions {
   const { basePort } = config;
   if (options.basePort !== null) return options;
@@ -247,7 +247,7 @@ export function basePortIn(
 ): number | null {
   const readsPort = options.envRules === 'foreman' || options.envRules === 'overmind';
   if (!readsPort || options.basePort !== null) return null;
-  // foreman keeps a comment in the value, and then takes the number at its beginning.
+  // foreman keeps a comment in the value, and then takes the number at the value's beginning.
   const [, port] = /^\s*(\d{1,5})\s*(?:#.*)?$/.exec(added['PORT'] ?? own['PORT'] ?? '') ?? [];
   return port === undefined ? null : Number(port);
 }
@@ -266,7 +266,7 @@ export function unusedPortWarnings(options: RunOptions, variables: readonly Vari
   ];
 }
 
-/** Returns what the options say about the ports of new clusters and members. A test stays away from those of development. */
+/** Returns what the options say about the ports of new clusters and members. A test stays away from the ports of development. */
 export function portOptions({ clientPort, isIsolated }: Pick<RunOptions, 'clientPort' | 'isIsolated'>): PortOptions {
   if (isIsolated)
     return { first: clientPort, start: 10 * randomInt(portOffsetMax / 100, portOffsetMax / 20), known: null };
@@ -274,7 +274,7 @@ export function portOptions({ clientPort, isIsolated }: Pick<RunOptions, 'client
 }
 
 /**
- * Loads the generated clusters of these specs, or creates them with these links. Returns them by name. The ports of the
+ * Loads the generated clusters of these specs, or creates the clusters with these links. Returns the clusters by name. The ports of the
  * `starting` specs are free.
  */
 export async function clustersOf(
@@ -327,7 +327,7 @@ export async function deleteClusterData(
 /** How the members of new clusters reach each other. */
 export interface WantedLinks {
   readonly route: PeerLinks['route'];
-  /** True if the members get certificates. Without them, their command line decides. */
+  /** True if the members get certificates. Without certificates, the members' command line decides. */
   readonly tls: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Finds the client endpoint of an etcd in the settings, or in its command line, environment or config file. */
+/** Finds the client endpoint of an etcd in the settings, or in the etcd's command line, environment or config file. */
 
 import { resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
@@ -42,14 +42,14 @@ export async function endpointOf(
   return ok(etcdEndpoint({ option, env, settings: { ...settings, endpoint: named.value }, ...folders }));
 }
 
-/** Resolves to the settings of an etcd as it reads them itself. */
+/** Resolves to the settings of an etcd as the etcd itself reads them. */
 export async function etcdOptionOf({ command, env, cwd }: EtcdCall): Promise<EtcdOption> {
   const given = commandOption(command, env);
   const file = given('config-file');
   return (file === null ? null : await etcdFileOption(resolve(cwd, file))) ?? given;
 }
 
-/** Reads etcd's own config file. Returns null if it cannot be read, which etcd itself will report. Rejects if the parser is missing. */
+/** Reads etcd's own config file. Returns null if the file cannot be read, which etcd itself will report. Rejects if the parser is missing. */
 async function etcdFileOption(file: string): Promise<EtcdOption | null> {
   const { readGoYaml } = await import('../base/files/go-yaml.ts');
   try {

@@ -25,7 +25,7 @@ import { configFolder } from './read-config.ts';
 export interface ProcessSettings extends Ports {
   /** The settings for this process alone. */
   readonly own: Settings;
-  /** Those, merged over the settings for all processes. Their `env` has the variables of `port` and `ports` too. */
+  /** The settings in `own`, merged over the settings for all processes. The merged `env` has the variables of `port` and `ports` too. */
   readonly all: Settings;
   /** An absolute path. */
   readonly cwd: string;
@@ -36,7 +36,7 @@ export interface ProcessSettings extends Ports {
   readonly stopSignal: Signal | null;
 }
 
-/** Returns the settings of one process. Its own settings override options, which override `defaults`. */
+/** Returns the settings of one process. The process's own settings override options, which override `defaults`. */
 export function processSettings(spec: Instance, config: Config, options: RunOptions): ProcessSettings {
   const own = ownSettings(config, spec);
   const all = mergeSettings(config.defaults, own);
@@ -76,7 +76,7 @@ export function leftAsText({ defaults, processes }: Config, environment: Environ
   );
 }
 
-/** Returns the settings that the table copies into a spec, and those that decide when the process starts. */
+/** Returns the settings that the table copies into a spec, and the settings that decide when the process starts. */
 export function lifecycleSettings(
   spec: Spec,
   { all, port }: ProcessSettings,

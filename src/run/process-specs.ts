@@ -47,11 +47,11 @@ import type { StateFolder } from './state-folder.ts';
 import { unsetVariables } from './unset-variables.ts';
 import { certificateVariables, portVariables, runVariable, unlessSet } from './variables.ts';
 
-/** A spec, and what is needed to spawn it. */
+/** A spec, and what is needed to spawn its process. */
 export interface Prepared {
   readonly spec: Spec;
   readonly process: ProcessSpec;
-  /** A warning for each unset clusterctl variable that it references. */
+  /** A warning for each unset clusterctl variable that the process references. */
   readonly unset?: readonly string[];
 }
 
@@ -65,7 +65,7 @@ export function warningsOf(prepared: readonly Prepared[]): readonly Notice[] {
 export interface RunResources {
   readonly stateFolder: StateFolder;
   readonly etcds: Etcds;
-  /** For the admin sockets of bundled members. Null if they offer none. */
+  /** For the admin sockets of bundled members. Null if the members offer no admin socket. */
   readonly admin: AdminFolder | null;
   /** Carries the links of the fabric and the relay. */
   readonly proxy: ProxyThread;
@@ -81,7 +81,7 @@ export interface RunResources {
   readonly ports: Set<number>;
 }
 
-/** Returns all processes of the plan, or why they cannot run. The running processes in `before` keep their ports. */
+/** Returns all processes of the plan, or why the processes cannot run. The running processes in `before` keep their ports. */
 export async function prepare(
   plan: RunPlan,
   before: readonly Spec[],
@@ -146,7 +146,7 @@ export async function prepare(
       ([name, template]) => env[name] === textOf(template),
     );
     const templates = Object.fromEntries(own);
-    // Members lack the addresses of the run on purpose, and the shared files are not written for them.
+    // Members lack the addresses of the run on purpose, and the shared files are not written for members.
     const ofEntry = rest.endpoint === null ? templates : processSettings(spec, plan.config, options).own.env;
     const unset = unsetVariables(spec.command, Object.fromEntries(own.filter(([name]) => name in ofEntry)), env);
     const filled = { ...rest, env: { ...env, ...filledIn(templates, env) } };
@@ -186,13 +186,13 @@ function templatesOf(
   return settingsEnv(all, { ...environment, PATH: etcds.of(spec.name).path, ...spec.env });
 }
 
-/** Returns the process without syncs, or as an object, if the options ask for that. */
+/** Returns the process without syncs, or as an object, if the options say so. */
 function withRunOptions(spec: ProcessSpec, { fsync = true, inProcess }: RunOptions): Result<ProcessSpec, string> {
   const synced = fsync ? ok(spec) : withoutFsync(spec);
   return synced.ok && inProcess !== undefined ? asObject(synced.value, inProcess, process.cwd()) : synced;
 }
 
-/** Adds the tap's launcher, if there is one. Bundled members and members on the fabric do not need it. */
+/** Adds the tap's launcher, if there is a tap. Bundled members and members on the fabric do not need the launcher. */
 function underTap(process: ProcessSpec, { relay, fabric }: RunResources): ProcessSpec {
   const { name, adminSocket } = process;
   const tap = relay?.tap ?? null;
@@ -254,7 +254,7 @@ async function processSpec(
   const ofProcess = processSettings(spec, config, options);
   const { all: settings, cwd, port, ports, graceMs, stopSignal } = ofProcess;
   const told = cluster === undefined || member === undefined ? {} : generatedEnv(cluster, member, stateDir);
-  // Its members, or the project's own etcd beside this run, would get the same from the environment.
+  // The cluster's members, or the project's own etcd beside this run, would get the same ports and folders from the environment.
   const isOneOfSeveral = cluster !== undefined && (cluster.members.length > 1 || options.isIsolated);
   // A port or a folder that the caller names is meant for the member only if there is no other.
   const meant = (cluster?.members.length ?? 1) === 1 ? options.variables : {};
@@ -314,7 +314,7 @@ async function processSpec(
       ...(programWord(spec.command) === 'etcd' ? [`etcd is ${etcd.description}`] : []),
     ],
     ready,
-    // A member that was removed waits for itself, until the faults have put a new one in its place.
+    // A member that was removed waits for itself, until the faults have put a new member in its place.
     dependsOn: [...dependsOn, ...(hasToBeReplaced(dataDir) ? [spec.name] : [])],
     restart: restartOf(settings, ready),
     tty: settings.tty ?? false,
@@ -323,13 +323,13 @@ async function processSpec(
   });
 }
 
-/** Returns the restart policy. A successful task is done, so `always` repeats it only after a failure. */
+/** Returns the restart policy. A successful task is done, so `always` repeats a task only after a failure. */
 function restartOf(settings: Settings, ready: ReadyCheck): RestartPolicy {
   const policy = restartPolicy(settings) ?? defaultRestart;
   return ready.type === 'finished' && policy.when === 'always' ? { ...policy, when: 'on-failure' } : policy;
 }
 
-/** `clientUrl` is that of a member of a generated cluster. */
+/** `clientUrl` is the client URL of a member of a generated cluster. */
 function greeting(spec: Spec, clientUrl: string | undefined, dataDir: string): string {
   if (clientUrl !== undefined) return `Starting ${spec.name}: clients at ${clientUrl}, data in ${dataDir}`;
   return spec.port === null ? `Starting ${spec.name}` : `Starting ${spec.name} on port ${spec.port}`;

@@ -1,4 +1,4 @@
-/** Reads the `clusterctl.yaml` that the user means, and says what is wrong with it. */
+/** Reads the `clusterctl.yaml` that the user means, and says what is wrong with the file. */
 
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
@@ -29,9 +29,9 @@ import { type Refusal, type Report, reportProblems } from './report.ts';
 
 type ConfigChoice = Pick<RunOptions, 'config' | 'members' | 'procfile'>;
 
-/** The file beside the Procfile. It may be missing, but a file that the user names may not. */
+/** The file beside the Procfile. This file may be missing, but a file that the user names may not. */
 const defaultFile = 'clusterctl.yaml';
-/** This one is read if there is no other. */
+/** This file is read if `clusterctl.yaml` is missing. */
 const otherSpelling = 'clusterctl.yml';
 
 /** Returns the path of the file that these options mean, whether it exists or not. */
@@ -58,10 +58,10 @@ export interface Reader {
   readonly pipes?: Omit<PipeWait, 'say'>;
 }
 
-/** The settings decide which processes there are, so the names in them can be checked only afterwards. */
+/** The settings decide which processes there are, so the names in the settings can be checked only afterwards. */
 export interface ReadConfig {
   readonly config: Config;
-  /** Returns whether the file fits these processes, after saying why not. With null, it may name any process. */
+  /** Returns whether the file fits these processes, after saying why not. With null, the file may name any process. */
   fits(known: KnownProcesses | null): boolean;
 }
 
@@ -94,7 +94,7 @@ export async function readConfig(
     return err('failed');
   }
   for (const hint of emptyPipeHints(file)) report(hint);
-  // The parsers are loaded only here, so a run without a config file does not pay for them.
+  // The parsers are loaded only here, so a run without a config file does not pay for the parsers.
   const { parseConfig } = await import('../supervisor/config/parse.ts');
   const { config, problems } = parseConfig(file, text, null);
   reportProblems(problems, report);
@@ -112,7 +112,7 @@ export async function readConfig(
   return completed.ok ? ok({ config: completed.value, fits }) : completed;
 }
 
-/** Returns the options with the rules of the setting `envRules`, unless the options have their own. */
+/** Returns the options with the rules of the setting `envRules`, unless the options have their own rules. */
 export function withEnvRules<Options extends Pick<RunOptions, 'envRules'>>(
   options: Options,
   { envRules }: { readonly envRules?: EnvRules | undefined },
@@ -120,7 +120,7 @@ export function withEnvRules<Options extends Pick<RunOptions, 'envRules'>>(
   return { ...options, envRules: options.envRules ?? envRules ?? null };
 }
 
-/** Returns the paths of the env files that some settings name, without the optional ones that are missing. */
+/** Returns the paths of the env files that some settings name, without the optional files that are missing. */
 export function ownEnvFiles({ envFiles }: Settings, options: ConfigChoice): readonly string[] {
   return envFiles.flatMap(({ path, isOptional }) => {
     const file = isAbsolute(path) ? path : join(configFolder(options), path);
@@ -140,7 +140,7 @@ function withFileVariables(settings: Settings, variables: readonly Variable[]): 
   return { ...settings, env: mergeTemplates(added, settings.env), fromEnvFiles };
 }
 
-/** Adds the variables of the env files that the settings name to their `env`, which wins. */
+/** Adds the variables of the env files that the settings name to the settings' `env`, which wins. */
 function withEnvFiles(
   config: Config,
   options: Parameters<typeof readConfig>[0],
@@ -167,8 +167,8 @@ function withEnvFiles(
 }
 
 /**
- * Returns the names in all Procfiles in the folder of the settings, such as Procfile.dev. Each of them can run with its settings, and so can a cluster
- * without a Procfile.
+ * Returns the names in all Procfiles in the folder of the settings, such as Procfile.dev. Each Procfile can run with
+ * the folder's settings, and so can a cluster without a Procfile.
  */
 function entriesBeside(folder: string): readonly string[] {
   return procfilesIn(folder).flatMap((name) =>

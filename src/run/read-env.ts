@@ -1,4 +1,4 @@
-/** Reads the `.env` files that the user means, and says what is wrong with them. */
+/** Reads the `.env` files that the user means, and says what is wrong with the files. */
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -18,7 +18,7 @@ import { checkTrust } from './file-trust.ts';
 import type { RunOptions } from './options.ts';
 import { type Refusal, type Report, reportProblems } from './report.ts';
 
-/** The options that name the files, and those on which trust in them depends. */
+/** The options that name the files, and the options on which trust in the files depends. */
 export type EnvChoice = Pick<RunOptions, 'envFiles' | 'envRules' | 'members' | 'procfile'>;
 
 interface WantedFile {
@@ -42,7 +42,7 @@ interface EnvReading extends Partial<Omit<Surroundings, 'earlier'>> {
   readonly checked?: Set<string>;
 }
 
-/** Returns every variable of every file, in order. By default, their values are added to the environment of this process. */
+/** Returns every variable of every file, in order. By default, the variables' values are added to the environment of this process. */
 export function readEnvFiles(
   options: EnvChoice,
   report: Report,
@@ -82,7 +82,7 @@ export function readEnvFiles(
 }
 
 /**
- * Reads the `envFile`s of a process. They override the environment and the `shared` variables, and a variable may extend
+ * Reads the `envFile`s of a process. These files override the environment and the `shared` variables, and a variable may extend
  * itself.
  */
 export function readOwnEnvFiles(
@@ -139,7 +139,7 @@ export function unusedPathWarnings(
   ];
 }
 
-/** Yields the files to read. By overmind's rules a file may choose later ones, so `known` returns the variables so far. */
+/** Yields the files to read. By overmind's rules a file may choose later files, so `known` returns the variables so far. */
 function* wantedFiles(options: EnvChoice, known: () => EnvironmentVariables): Generator<WantedFile> {
   const usual = envFilesOf(options).map((name) => ({ name, isNamed: options.envFiles !== null }));
   if (options.envRules !== 'overmind') return yield* usual;
@@ -147,6 +147,6 @@ function* wantedFiles(options: EnvChoice, known: () => EnvironmentVariables): Ge
   if (home !== '' && resolve(home) !== process.cwd()) yield { name: join(home, overmindFile), isNamed: false };
   yield { name: overmindFile, isNamed: false };
   if (options.envFiles !== null || known()['OVERMIND_SKIP_ENV'] === undefined) yield* usual;
-  // overmind skips those that are missing, such as a .env.local that only some developers have.
+  // overmind skips the files that are missing, such as a .env.local that only some developers have.
   for (const name of (known()['OVERMIND_ENV'] ?? '').split(',')) if (name !== '') yield { name, isNamed: false };
 }

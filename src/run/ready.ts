@@ -1,4 +1,4 @@
-/** Waits until all processes of a run are ready, and says why if they cannot be. */
+/** Waits until all processes of a run are ready, and says why if the processes cannot become ready. */
 
 import { setMaxListeners } from 'node:events';
 import { pollUntil } from '../base/poll-until.ts';
@@ -24,7 +24,7 @@ export interface WatchedRun {
 }
 
 export interface NotReady {
-  /** `late`: the processes may still become ready. `failed`: they will not. */
+  /** `late`: the processes may still become ready. `failed`: the processes will not. */
   readonly type: 'late' | 'failed';
   readonly reason: string;
   /** The first and the last lines of the process that has failed. Empty if none has. */
@@ -38,7 +38,7 @@ export const readyTimeoutMs = 5 * 60_000;
 /** The longest delay between two polls. A process without a ready check becomes ready without any event. */
 const pollMs = 20;
 
-/** Resolves when the processes are ready, by default all, or with the reason why they are not. */
+/** Resolves when the processes are ready, by default all, or with the reason why the processes are not ready. */
 export async function untilReady(
   run: WatchedRun,
   timeoutMs: number,
@@ -46,7 +46,7 @@ export async function untilReady(
 ): Promise<Result<void, NotReady>> {
   const outputs = new Map<string, OutputExcerpt>();
   const listening = new AbortController();
-  setMaxListeners(0, listening.signal); // one for each process
+  setMaxListeners(0, listening.signal); // one listener for each process
   const onOutput = (name: string, block: Buffer) => {
     if (!outputs.has(name))
       outputs.set(name, excerptFor(run.supervisor.processes.find(({ spec }) => spec.name === name)?.spec));
@@ -54,7 +54,7 @@ export async function untilReady(
   };
   run.listen(onOutput, listening.signal);
   const examined = new Set<SupervisedProcess>();
-  /** Succeeds with the outcome once there is one. */
+  /** Succeeds with the outcome once the outcome is known. */
   const poll = async (): Promise<Result<Result<void, NotReady>, string>> => {
     const { processes, stopping, downServices } = run.supervisor;
     const readiness = readinessNow(only ?? processes);

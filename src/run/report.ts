@@ -1,4 +1,4 @@
-/** How a run tells people what they should know: warnings, and the reasons why it cannot do something. */
+/** How a run tells people what they should know: warnings, and the reasons why the run cannot do something. */
 
 import { noticeOf, type Problem } from '../base/files/problem.ts';
 import { isQualifier, type Notice } from '../base/notice.ts';
@@ -10,7 +10,7 @@ export type Report = (notice: Notice) => void;
 /** Why there is no result. The user has already been told the reasons. `usage`: the user has made a mistake. */
 export type Refusal = 'usage' | 'failed';
 
-/** The most problems that are shown. In the wrong kind of file, every line has one, and the first ones say enough. */
+/** The most problems that are shown. In the wrong kind of file, every line has a problem, and the first problems say enough. */
 const problemsShownMax = 20;
 
 /** Reports the problems of a file, up to a screenful. */
@@ -18,7 +18,7 @@ export function reportProblems(problems: readonly Problem[], report: Report): vo
   reportAll(problems.map(noticeOf), report);
 }
 
-/** Does the same for any notices. The first qualifier of each code is never left out, because a test judges it. */
+/** Does the same for any notices. The first qualifier of each code is never left out, because a test judges that qualifier. */
 export function reportAll<N extends Notice>(
   notices: readonly N[],
   report: (notice: NoInfer<N> | string) => void,

@@ -25,13 +25,13 @@ import { SharingCheck } from './sharing/sharing-check.ts';
 import { StateFolder } from './state-folder.ts';
 
 export interface OpenResources extends RunResources {
-  /** The state of the features that the relay and the tracers need, if the run has those. */
+  /** The state of the features that the relay and the tracers need, if the run has a relay or tracers. */
   readonly features: readonly Feature[];
   /** Call this when none of the processes is alive any more. */
   close(): Promise<void>;
 }
 
-/** How long to wait for the proxy to close. No process that could need it is running any more. */
+/** How long to wait for the proxy to close. No process that could need the proxy is running any more. */
 const closeTimeoutMs = 1_000;
 
 export async function openResources(plan: RunPlan, report: Report): Promise<Result<OpenResources, string>> {
@@ -105,7 +105,7 @@ function wantsRelay(plan: RunPlan, etcds: Etcds): boolean {
   return links || plannedFaults.some((command) => usesRelay(command, plannedParticipants(plan, etcds)));
 }
 
-/** Creates the folder for admin sockets. If that fails, says why and returns null: the members run without them. */
+/** Creates the folder for admin sockets. If creating fails, says why and returns null: the members run without admin sockets. */
 function adminFolder(report: Report): AdminFolder | null {
   const folder = openAdminFolder();
   if (folder.ok) return folder.value;

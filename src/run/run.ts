@@ -60,7 +60,7 @@ import { callerEnv, commandEnv } from './sharing/test-env.ts';
 import { unreachedVariables } from './unreached-variables.ts';
 import { runVariable } from './variables.ts';
 
-/** How often a run checks whether others can still reach it. */
+/** How often a run checks whether others can still reach the run. */
 const pollMs = 1_000;
 /** The interval at which services are polled while the run is observed. */
 const serviceRefreshMs = 5_000;
@@ -70,7 +70,7 @@ const forwardedSignals = ['SIGUSR1', 'SIGUSR2'] as const;
 export interface RunHost extends Reader {
   /** Where the lines of the processes go. */
   readonly output: Output;
-  /** How they are written: for people, or as records for programs. */
+  /** How the lines are written: for people, or as records for programs. */
   readonly style: Omit<OutputStyle, 'nameWidth'> | 'ndjson';
 }
 
@@ -91,7 +91,7 @@ export class Run {
   isEndedByWarning = false;
   /** Notices calls to the development copies of a test's entries, once `watchDevelopment` has been called. */
   readonly calls: CallWatch;
-  /** Tells the user. Unlike the host's own `report`, it ends a test at a harmful warning. */
+  /** Tells the user. Unlike the host's own `report`, this function ends a test at a harmful warning. */
   readonly report: Report;
   readonly #plan: RunPlan;
   /** The source at the start. */
@@ -104,7 +104,7 @@ export class Run {
   readonly #waiting = new Set<() => void>();
   readonly #exitListeners: ((process: SupervisedProcess, exit: Exit) => void)[] = [];
   #opening: Promise<RunControl> | null = null;
-  /** Null until it is open. */
+  /** Null until the control is open. */
   #control: RunControl | null = null;
   /** How many processes were ready at the last change. */
   #readyCount = 0;
@@ -175,7 +175,7 @@ export class Run {
         admitsRequest: (process, request) =>
           resources.sharing.admitsRequest(process, request, this.supervisor.processes),
         changed: () => this.#changed(),
-        // Nothing else would ever heal a cluster that runs elsewhere, so that gets all the time that it needs.
+        // Nothing else would ever heal a cluster that runs elsewhere, so healing gets all the time that it needs.
         ending: () => (remote === null ? healBeforeEnd(this.faults) : this.faults.close()),
       },
     );
@@ -231,7 +231,7 @@ export class Run {
     });
   }
 
-  /** The identifier by which other commands find the run. It follows a renamed folder. */
+  /** The identifier by which other commands find the run. The identifier follows a renamed folder. */
   get source(): Source {
     return withPath(this.#source, (path) => this.folders.currentPath(path));
   }
@@ -286,8 +286,8 @@ export class Run {
   }
 
   /**
-   * Call this in a test. If it reaches the development copy of one of its entries, it gets a warning, or is refused:
-   * a scenario's faults would miss that server. `env` is the environment of its commands; null leaves out the hints.
+   * Call this in a test. If the test reaches the development copy of one of its entries, the test gets a warning, or is refused:
+   * a scenario's faults would miss that server. `env` is the environment of the test's commands; null leaves out the hints.
    */
   async watchDevelopment(reaction: 'warn' | 'refuse', env: EnvironmentVariables | null): Promise<void> {
     const { sharing } = this.#resources;
@@ -361,7 +361,7 @@ export class Run {
     return this.#closing;
   }
 
-  /** Carries out a request about processes. It cannot start or stop members that run elsewhere. */
+  /** Carries out a request about processes. A request cannot start or stop members that run elsewhere. */
   async execute(request: ControlRequest, warn?: Warn): Promise<Result<null, string>> {
     const { command, names } = request;
     const service = this.services.facts.find(({ name }) => names.includes(name));
@@ -428,7 +428,7 @@ export class Run {
     this.#logs.listen(onOutput, signal);
   }
 
-  /** Returns the environment that all processes share, with these variables, for a command beside them. */
+  /** Returns the environment that all processes share, with these variables, for a command beside the processes. */
   sharedEnvironment(variables: EnvironmentVariables): EnvironmentVariables {
     const { environment, config, options } = this.#plan;
     const { path } = this.#resources.etcds.usual;
@@ -452,7 +452,7 @@ export class Run {
     return callerEnv(specs, this.#plan, this.#resources.sharing);
   }
 
-  /** Calls `listener` whenever a process exits. Its state is then still `running`, unless it was being stopped. */
+  /** Calls `listener` whenever a process exits. The process's state is then still `running`, unless the process was being stopped. */
   onExit(listener: (process: SupervisedProcess, exit: Exit) => void): void {
     this.#exitListeners.push(listener);
   }
@@ -462,7 +462,7 @@ export class Run {
     return this.#logs.mux.allUnfinished();
   }
 
-  /** Returns the ends of those that are worth showing, because nothing has followed them for a moment. */
+  /** Returns the ends of the unfinished lines that are worth showing, because no output has followed those lines for a moment. */
   unfinished(): readonly UnfinishedLine[] {
     return this.#logs.mux.unfinished();
   }
@@ -500,7 +500,7 @@ export class Run {
   }
 
   /**
-   * The state folder of an isolated run ends with it, and so does a cluster that has its data there. With
+   * The state folder of an isolated run ends with the run, and so does a cluster that has its data there. With
    * `discardsData`, only a declared data folder elsewhere is worth a repair.
    */
   #warnOfMissingMembers(): void {
@@ -514,7 +514,7 @@ export class Run {
       this.report(qualifier('missing-member', text));
   }
 
-  /** Watches the members all the time. They have no output, so their logs show what is observed of them. */
+  /** Watches the members all the time. Remote members have no output, so their logs show what is observed of the members. */
   #follow({ members }: RemoteCluster): void {
     for (const member of members) {
       const { spec } = member;
@@ -532,7 +532,7 @@ export class Run {
     });
   }
 
-  /** Logs the services that have gone down or come up, before the processes that wait for them start. */
+  /** Logs the services that have gone down or come up, before the processes that wait for those services start. */
   #servicesChanged(): void {
     const { facts } = this.services;
     for (const { name, address, isUp, error } of facts) {
@@ -575,7 +575,7 @@ export class Run {
 
   #changed(): void {
     this.observer.changed();
-    // A folder may disappear before the first poll has seen its data.
+    // A folder may disappear before the first poll has seen the folder's data.
     const wasReady = this.#readyCount;
     this.#readyCount = this.supervisor.processes.filter(({ ready }) => ready).length;
     if (this.#readyCount > wasReady) this.folders.check();
@@ -589,7 +589,7 @@ export class Run {
     for (const wake of [...this.#waiting]) wake();
   }
 
-  /** Takes over what another run had when this one began, and replaces or reports files that are gone. */
+  /** Takes over what another run had when this run began, and replaces or reports files that are gone. */
   #reconcile(): void {
     this.#control?.reconcile();
     if (this.#resources.admin?.restore() === true) this.faults.rewriteOrders();

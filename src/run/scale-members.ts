@@ -1,6 +1,6 @@
 /**
- * Makes the voters of a running generated cluster the wanted ones, one member at a time. A new member joins as a learner, so that it does
- * not count for the quorum before it has caught up. Each change is noted before it begins, so that the next run can finish or undo it.
+ * Makes the voters of a running generated cluster the wanted voters, one member at a time. A new member joins as a learner, so that the member does
+ * not count for the quorum before it has caught up. Each change is noted before it begins, so that the next run can finish or undo the change.
  */
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -60,7 +60,7 @@ export class GeneratedMembers {
     return this.#members.filter(({ state }) => state.type === 'running');
   }
 
-  /** Resolves when the cluster has exactly this many voters. Call `settle` first. The error says where it has stopped. */
+  /** Resolves when the cluster has exactly this many voters. Call `settle` first. The error says where the resize has stopped. */
   async resize(size: number): Promise<Result<null, string>> {
     try {
       const removed = await this.#repair(size);
@@ -80,7 +80,7 @@ export class GeneratedMembers {
     }
   }
 
-  /** Puts new members in the place of the removed ones among the first `size`. Resolves to the other removed ones. */
+  /** Puts new members in the place of the removed members among the first `size`. Resolves to the other removed members. */
   async #repair(size: number): Promise<readonly (string | null)[]> {
     const staying = this.#members.slice(0, size);
     const stays = ({ name }: Difference) => name === null || staying.some(({ spec }) => spec.name === name);
@@ -189,7 +189,7 @@ export class GeneratedMembers {
         () => true,
         () => false,
       );
-      // The others may have no quorum without a voter, so it keeps its data and its note.
+      // The other members may have no quorum without a voter, so a possible voter keeps its data and its note.
       if (isRemoved || !mayVote) await this.#forget(others.length);
       throw error;
     }
@@ -203,12 +203,12 @@ export class GeneratedMembers {
       () => memberAt(client, this.#members[0]?.spec.generated?.peerUrl ?? ''),
       this.#run.ending,
     );
-    // A leader that is removed would leave the others without one until their election.
+    // A leader that is removed would leave the other members without a leader until their election.
     if (successor !== undefined && process.ready) await this.#run.moveLeader(endpoint, successor.id);
     const wasRunning = process.state.type === 'running';
     writeFaultNote(generated.dataDir, { type: 'removed' });
     const removed = this.#remove(generated.peerUrl, client);
-    // The cluster may need its vote for the removal. It then ends by itself, which must not count as a crash.
+    // The cluster may need the member's vote for the removal. The member then ends by itself, which must not count as a crash.
     process.stop('SIGTERM', Promise.allSettled([removed]));
     try {
       await removed;
@@ -225,7 +225,7 @@ export class GeneratedMembers {
     return removeMember(client, peerUrl, this.#run.ending, { keepsUnstartedVoter: false });
   }
 
-  /** Ends the member after the first `size`, and deletes its data, with which it could never come back. */
+  /** Ends the member after the first `size`, and deletes its data, with which the member could never come back. */
   async #forget(size: number): Promise<void> {
     const last = this.#members[size];
     if (last !== undefined) await stop(last);

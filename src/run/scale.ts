@@ -30,7 +30,7 @@ export interface ScaledRun {
 /** How long a cluster may take to be healthy, before and after each step. */
 const healthMs = 30_000;
 
-/** Resolves when the new instances have been started, and nothing of those that go is alive. */
+/** Resolves when the new instances have been started, and nothing of the removed instances is alive. */
 export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun): Promise<Result<null, string>> {
   const { supervisor, files } = run;
   const change: Change = async (apply) => {
@@ -74,7 +74,7 @@ export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun):
   return hasMembers ? supervisor.changeMembers(change) : supervisor.change(change);
 }
 
-/** Returns why the entry cannot have this many instances, or null if it can. */
+/** Returns why the entry cannot have this many instances, or null if the entry can. */
 function problemOf(entry: string, count: number, entries: readonly string[], run: ScaledRun): string | null {
   if (!entries.includes(entry)) return `there is no entry ${entry} to scale (entries: ${entries.join(', ')})`;
   const members = membersOf(entry, run);

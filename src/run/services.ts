@@ -1,4 +1,4 @@
-/** Joins the declared services to a run: finds their addresses, and leads processes to them through the relay. */
+/** Joins the declared services to a run: finds their addresses, and leads processes to the services through the relay. */
 
 import { isIPv6 } from 'node:net';
 import { dirname, resolve } from 'node:path';
@@ -62,7 +62,7 @@ export function planServices(
 }
 
 /**
- * Returns the process with addresses of the relay in the variables of the services that the tap does not cover. Its
+ * Returns the process with addresses of the relay in the variables of the services that the tap does not cover. The process's
  * ready check keeps the real addresses.
  */
 export async function withRelayedServices(

@@ -1,4 +1,4 @@
-/** The state folder of a run. The run keeps the clusters and certificates in memory, so that it stays the same run if git deletes the folder. */
+/** The state folder of a run. The run keeps the clusters and certificates in memory, and so stays the same run if git deletes the folder. */
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { qualifier } from '../base/qualifier.ts';
@@ -38,7 +38,7 @@ export class StateFolder {
     return this.clusters.isFileMissing || files.some((file) => !existsSync(file));
   }
 
-  /** Creates the folder and the files that are missing. Never throws: a read-only project must run as long as it keeps no data. */
+  /** Creates the folder and the files that are missing. Never throws: a read-only project must run as long as the run keeps no data. */
   restore(): void {
     tryOr(() => {
       this.#makeFolder();
@@ -60,7 +60,7 @@ export class StateFolder {
   #makeFolder(): void {
     makeFolder(this.path);
     const ignored = this.#mayIgnore ? tryOr(() => ignoreItself(this.path), null) : null;
-    // A folder that cannot be written is reported when the run needs it.
+    // A folder that cannot be written is reported when the run needs the folder.
     this.#mayIgnore = ignored?.isLeftAlone === false;
     if (!ignored?.tracked.some((file) => basename(file) === 'clusters.json' || file.endsWith('.key'))) return;
     const remove = `git rm -r --cached ${shellWord(this.path)}`;

@@ -8,7 +8,7 @@ const rules = '# Created by clusterctl. This folder has data and private keys.\n
 
 /**
  * Writes the file into an existing folder, unless the folder has such a file. A folder is left alone if it is a link, or
- * if git tracks files in it or cannot tell; the result then has the tracked files that are known. Throws if writing fails.
+ * if git tracks files in the folder or cannot tell; the result then has the tracked files that are known. Throws if writing fails.
  */
 export function ignoreItself(stateDir: string): { readonly isLeftAlone: boolean; readonly tracked: readonly string[] } {
   const file = ignoreFileOf(stateDir);
@@ -35,7 +35,7 @@ export function ignoreFileOf(stateDir: string): string {
   return join(stateDir, '.gitignore');
 }
 
-/** Outside a repository git is not run, because macOS would offer to install it. */
+/** Outside a repository git is not run, because macOS would offer to install git. */
 function isInRepository(folder: string): boolean {
   return existsSync(join(folder, '.git')) || (dirname(folder) !== folder && isInRepository(dirname(folder)));
 }

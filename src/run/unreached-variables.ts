@@ -9,7 +9,7 @@ import { assignedBy } from './unset-variables.ts';
 
 /**
  * Resolves to a sentence for each obstacle, with its remedy. `keys` are all variables that faults have set for the process,
- * and `pid` is that of the instance which has started with them.
+ * and `pid` is the id of the instance which has started with those variables.
  */
 export async function unreachedVariables(
   plan: RunPlan,
@@ -28,7 +28,7 @@ export async function unreachedVariables(
   return obstaclesOf(spec, variables, keys, await missingVariables(pid, keys));
 }
 
-/** A later one of the `variables` overrides an earlier one. `missing` are the keys that the running program lacks. */
+/** In `variables`, a later variable overrides an earlier variable. `missing` are the keys that the running program lacks. */
 export function obstaclesOf(
   { entry, command }: { readonly entry: string; readonly command: string },
   variables: readonly Variable[],
@@ -53,7 +53,7 @@ export function obstaclesOf(
   });
 }
 
-/** Whether an assignment, and not an argument, sets the variable before the command has read it. */
+/** Whether an assignment, and not an argument, sets the variable before the command has read the variable. */
 function overrides(command: string, name: string): boolean {
   if (!assignedBy(command).has(name)) return false;
   const assignment = new RegExp(
@@ -63,7 +63,7 @@ function overrides(command: string, name: string): boolean {
   return at >= 0 && !new RegExp(String.raw`\$\{?${name}\b`).test(command.slice(0, at));
 }
 
-/** A container inherits no variable from the client that runs it. An env file may pass one on by its name. */
+/** A container inherits no variable from the client that runs the container. An env file may pass a variable on by its name. */
 function keepsOutside(command: string, name: string): boolean {
   const runsContainer = /\b(?:docker|podman|nerdctl) (?:container )?run\b/.test(command);
   return runsContainer && !command.includes('--env-file') && !command.split(/\W+/).includes(name);

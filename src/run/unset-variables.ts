@@ -1,13 +1,13 @@
-/** Finds the variables of clusterctl that a process mentions although they have no value, which usually means a misspelt name. */
+/** Finds the variables of clusterctl that a process mentions although the variables have no value, which usually means a misspelt name. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { suggest } from '../base/suggest.ts';
 import { isOurs, mentionedIn, neededBy, type Templates } from '../supervisor/env-file/template.ts';
 import { tagVariable } from '../supervisor/process/scan.ts';
 
-/** An instance gets these only when it starts, the second one only in a scenario. */
+/** An instance gets these variables only when it starts, and CLUSTERCTL_HISTORY only in a scenario. */
 const givenAtStart = [tagVariable, 'CLUSTERCTL_HISTORY'];
 
-/** Returns a sentence for each of them. `line` is what the shell runs, and `env` is the whole environment of the process. */
+/** Returns a sentence for each unset variable. `line` is what the shell runs, and `env` is the whole environment of the process. */
 export function unsetVariables(line: string, templates: Templates, env: EnvironmentVariables): readonly string[] {
   const mentions = [
     ...readByShell(line).map((name) => ({ name, place: 'the command' })),
@@ -24,13 +24,13 @@ export function unsetVariables(line: string, templates: Templates, env: Environm
   return [...new Set(sentences)];
 }
 
-/** Returns the variables that the shell takes from its environment: not those in single quotes or comments, or that the line sets. */
+/** Returns the variables that the shell takes from its environment: not the variables in single quotes or comments, or that the line sets. */
 function readByShell(line: string): readonly string[] {
   const assigned = assignedBy(line);
   return mentionedIn(expandedPart(line)).filter((name) => !assigned.has(name));
 }
 
-/** Returns the variables that a shell line sets, unless it builds on their own values. */
+/** Returns the variables that a shell line sets, unless the line builds on the variables' own values. */
 export function assignedBy(line: string): ReadonlySet<string> {
   return new Set(expandedPart(line).match(/(?<![^\s;&|(])(\w+)(?==(?!"?\$\{?\1\b))/g));
 }

@@ -1,4 +1,4 @@
-/** Notices that the working folder of this process has been renamed or deleted. Node keeps returning its old path. */
+/** Notices that the working folder of this process has been renamed or deleted. Node keeps returning the folder's old path. */
 import { realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errnoCode } from '../base/go/errno.ts';
@@ -29,7 +29,7 @@ export class WorkingFolder {
     }
   }
 
-  /** Says why the paths of the run lead nowhere, or into another checkout. Null if they are right, also through a new link. */
+  /** Says why the paths of the run lead nowhere, or into another checkout. Null if the paths are right, also through a new link. */
   get problem(): string | null {
     const now = this.#currentPath();
     if (now === null)

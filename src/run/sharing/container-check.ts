@@ -30,7 +30,7 @@ export interface ContainerSurroundings {
   /** Whether the state folder was missing or empty before the test. */
   readonly isStateDirNew: boolean;
   services(): readonly Pick<Service, 'addresses'>[];
-  /** Resolves to the runs of `start` as they are now. */
+  /** Resolves to the runs of `start` in their current state. */
   development(): Promise<readonly DevelopmentRun[]>;
   readonly policy: WarningPolicy;
   report(item: Qualifier): void;
@@ -40,7 +40,7 @@ export class ContainerCheck {
   readonly #around: ContainerSurroundings;
   /** The ids of the containers that the test has started or taken over. */
   readonly #own = new Set<string>();
-  /** The ids and Compose services of those that it has taken over. They have been running beside the other containers. */
+  /** The ids and Compose services of the containers that the test has taken over. Those containers have been running beside the other containers. */
   readonly #takenOver = new Set<string | null>();
 
   constructor(around: ContainerSurroundings) {
@@ -130,7 +130,7 @@ export class ContainerCheck {
   }
 }
 
-/** Whether a test is refused if a container outside it has this mount too, unless its entry sets `shareData`. */
+/** Whether a test is refused if a container outside the test has this mount too, unless the test's entry sets `shareData`. */
 export function isExclusive(mount: Mount, procfile: string | null): boolean {
   return dataMounts([mount]).some((one) => holdsData(one, projectRoots(procfile)));
 }
@@ -141,7 +141,7 @@ function projectRoots(procfile: string | null): readonly string[] {
 
 /** Leaves out sockets and single files, and gives folders their real path, in its real case. */
 function dataMounts(mounts: readonly Mount[]): readonly Mount[] {
-  // The engine creates a missing folder. The sockets of its virtual machine cannot be examined from the host.
+  // The engine creates a missing folder. The sockets of the engine's virtual machine cannot be examined from the host.
   const isFolder = (path: string): boolean => tryOr(() => statSync(path).isDirectory(), !path.endsWith('.sock'));
   return mounts.flatMap((mount) => {
     if (mount.type === 'volume') return mount;

@@ -1,5 +1,5 @@
 /**
- * Decides whether a test may start a container beside those that are running. Pure.
+ * Decides whether a test may start a container beside the containers that are running. Pure.
  *
  * Example: PostgreSQL's lock file does not hold between containers. A second server on the volume `pgdata` starts
  * without an error, and the two overwrite each other's WAL.

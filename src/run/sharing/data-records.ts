@@ -19,7 +19,7 @@ import type { DataOwner } from './rules.ts';
 export class DataRecords {
   readonly #procfile: string | null;
 
-  /** `procfile` is null for a run without one. */
+  /** `procfile` is null for a run without a Procfile. */
   constructor(procfile: string | null) {
     this.#procfile = procfile === null ? null : procfileIdentity(procfile);
   }
@@ -64,7 +64,7 @@ export class DataRecords {
   }
 }
 
-/** Whether the folder is that of a member which `start` has generated. */
+/** Whether the folder belongs to a member which `start` has generated. */
 function isGenerated(folder: string, environment: EnvironmentVariables): boolean {
   const list = knownClustersFolder(environment);
   return list !== null && listedFolders(list, existsSync).map(realPath).includes(dirname(folder));

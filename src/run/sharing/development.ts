@@ -1,4 +1,4 @@
-/** Finds the runs of `clusterctl start` that this user has, and asks what they use. Without such a run, this only reads folders. */
+/** Finds the runs of `clusterctl start` that this user has, and asks what those runs use. Without such a run, this only reads folders. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { system } from '../../base/system/system.ts';
@@ -10,23 +10,23 @@ import type { FolderMove, Holdings } from '../../supervisor/control/protocol.ts'
 import { isAlive } from '../../supervisor/process/alive.ts';
 import { procfilesIn } from '../read-procfile.ts';
 
-/** How long a `start` may take to respond. It lists containers or sockets first. */
+/** How long a `start` may take to respond. The run lists containers or sockets first. */
 const responseTimeoutMs = 20_000;
 
 export interface DevelopmentRun {
   readonly pid: number;
   readonly socket: string;
-  /** Whether it runs the test's Procfile. */
+  /** Whether the run uses the test's Procfile. */
   readonly hasProcfile: boolean;
-  /** Whether it runs that Procfile, or was started from the test's folder. */
+  /** Whether the run uses that Procfile, or was started from the test's folder. */
   readonly isOfProject: boolean;
-  /** `silent`: it is suspended, or does not respond. `outdated`: its release does not know the request. */
+  /** `silent`: the run is suspended, or does not respond. `outdated`: the run's release does not know the request. */
   readonly holdings: readonly Holdings[] | 'silent' | 'outdated';
-  /** Present if its folder has moved. The engine still reports the old paths of its mounts. */
+  /** Present if the run's folder has moved. The engine still reports the old paths of the run's mounts. */
   readonly moved?: FolderMove;
 }
 
-/** `procfile` is that of the test, or null. Never rejects. */
+/** `procfile` is the Procfile of the test, or null. Never rejects. */
 export async function askDevelopment(procfile: string | null): Promise<readonly DevelopmentRun[]> {
   const hidden = await awaitRenewals();
   const noted = readOrigins().filter(({ pid }) => isAlive(pid) && !hidden.some((run) => run.pid === pid));
@@ -102,7 +102,7 @@ export function holderOf(
   return null;
 }
 
-/** Returns why a `start` of the test's project cannot tell what it uses, with the remedy. Null if all can. */
+/** Returns why a `start` of the test's project cannot tell what that run uses, with the remedy. Null if all runs can. */
 export function unknownHoldingsText(runs: readonly DevelopmentRun[]): string | null {
   const run = runs.find(({ isOfProject, holdings }) => isOfProject && typeof holdings === 'string');
   if (run === undefined) return null;

@@ -1,8 +1,8 @@
 /**
  * Leads a plain `etcdctl` in a test to the test's cluster.
  *
- * ETCDCTL_ENDPOINTS cannot simply be set, because etcdctl refuses `--endpoints` beside it. Nor can it be removed,
- * because applications read it too. So a shim sets it for each call that names no endpoints, and a value that was meant
+ * ETCDCTL_ENDPOINTS cannot simply be set, because etcdctl refuses `--endpoints` beside the variable. Nor can the variable be removed,
+ * because applications read the variable too. So a shim sets the variable for each call that names no endpoints, and a value that was meant
  * for development is replaced. For example, if the shell has `ETCDCTL_ENDPOINTS=dev:2379`:
  *
  *   etcdctl get a                              reaches the test's cluster
@@ -33,7 +33,7 @@ export function endpointsEnv(env: EnvironmentVariables, endpoints: string, ofRun
   return { [testEndpointsVariable]: chosen, ETCDCTL_ENDPOINTS: chosen };
 }
 
-/** Whether each of these comma-separated endpoints is one of the addresses, however it spells the loopback host. */
+/** Whether each of these comma-separated endpoints is one of the addresses, however the endpoint spells the loopback host. */
 export function areAllAmong(endpoints: string, addresses: readonly string[]): boolean {
   const keyOf = (address: string): string => localAddress.exec(address)?.[1] ?? address.replace(/^\w+:\/\//, '');
   const keys = addresses.map(keyOf);
@@ -85,7 +85,7 @@ export function pathWithEtcdctl(path: string): string | null {
 /** Holds the arguments of the `lock` or `watch` that has last passed the shim. */
 const callVariable = 'CLUSTERCTL_ETCDCTL_CALL';
 
-/** The shim executes the next etcdctl on the PATH, or else the `bundled` one. `found` is the next one on the test's PATH. */
+/** The shim executes the next etcdctl on the PATH, or else the `bundled` etcdctl. `found` is the next etcdctl on the test's PATH. */
 function scriptFor(found: string, bundled: string): string {
   return `_clusterctl_path=$PATH
 ${leaveShimFolder(found)}

@@ -1,11 +1,11 @@
 /**
- * Checks the folders and ports of a test's etcds. `start` records the folders of its etcds, and a test compares its own
- * with them.
+ * Checks the folders and ports of a test's etcds. `start` records the folders of its etcds, and a test compares its own folders
+ * with those records.
  *
  * A folder is learned at the earliest of three moments:
  * 1. Before anything starts, from the flags, variables and config file of an entry that runs etcd.
  * 2. In a test, when a script or a shell expression calls the `etcd` on its PATH (etcd-shim.ts).
- * 3. When any other member is ready, from its open files. etcd has then written to the folder, but no client has.
+ * 3. When any other member is ready, from the member's open files. etcd has then written to the folder, but no client has.
  */
 
 import { statSync } from 'node:fs';
@@ -60,7 +60,7 @@ export class FolderCheck {
   /** Data that a process of this run has created, as by copying a fixture, is the test's own. */
   readonly #hasOldData = (folder: EtcdFolder): boolean => hasDataSince(folder, this.#startMs);
 
-  /** `requestFolder` is a private folder of the run. Without one, calls of etcd are not observed. */
+  /** `requestFolder` is a private folder of the run. Without that folder, calls of etcd are not observed. */
   constructor(options: RunOptions, requestFolder: string | null, events: FolderEvents) {
     this.#options = options;
     this.#requestFolder = requestFolder;
@@ -77,7 +77,7 @@ export class FolderCheck {
     const portProblems = isIsolated && isNew ? await portProblemsOf(spec) : [];
     if (portProblems.length > 0) return err(portProblems.map((problem) => `${name}: ${problem}`).join('\n'));
 
-    // A process without autostart may never run, so its folders count only once it does.
+    // A process without autostart may never run, so its folders count only once the process runs.
     const isEtcd = (runsEtcdMember(command) || showsEtcdFolder(command)) && spec.isManual !== true;
     const refusal = isEtcd ? this.#use(spec, spec.cwd, await configuredFolders(spec), hasData) : null;
     if (refusal !== null) return err(refusal);
@@ -166,7 +166,7 @@ export class FolderCheck {
     return refusal === null && !this.#events.isEndedByWarning();
   }
 
-  /** Records the folders of `start`, or judges those of a test. Returns the refusal, if any. */
+  /** Records the folders of `start`, or judges the folders of a test. Returns the refusal, if any. */
   #use(
     spec: ProcessSpec,
     cwd: string,
@@ -196,7 +196,7 @@ export class FolderCheck {
   #judge({ name, entry, shareData }: ProcessSpec, cwd: string, folder: EtcdFolder, hadData: boolean): Notice | null {
     if (shareData === true || locateDataFolder(folder.path, stateDirOf(this.#options)).isInStateDir) return null;
     const owner = this.#records.ownerOf(folder.path, name);
-    // The user has deleted the development data, so the next test will find only what this one writes.
+    // The user has deleted the development data, so the next test will find only what this test writes.
     if (!hadData && owner !== 'unknown') this.#record(() => this.#records.setOwner(folder.path, 'test'));
     return folderNotice({ ...folder, entry, cwd: realPath(cwd), owner: hadData ? owner : null });
   }

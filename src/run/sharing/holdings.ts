@@ -8,7 +8,7 @@ import { expanded } from '../../supervisor/etcd/endpoint.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 
-/** Never rejects. If an engine does not respond, the reply has the ids that are known without it. */
+/** Never rejects. If an engine does not respond, the reply has the ids that are known without the engine. */
 export async function holdingsOf(
   processes: readonly SupervisedProcess[],
   move: FolderMove | undefined,

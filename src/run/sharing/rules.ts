@@ -2,8 +2,8 @@
  * Decides whether a test may use a data or WAL folder of etcd. Pure.
  *
  * Example: with `db: etcd --data-dir data`, `start` has stored the developer's keys in `data`. A test of that Procfile
- * is refused, because its `etcdctl del` would delete them. If `data` is a fixture that `start` has never opened, the
- * test runs with a warning. If `data` is empty, the test runs, and later tests may use what it leaves there.
+ * is refused, because the test's `etcdctl del` would delete those keys. If `data` is a fixture that `start` has never opened, the
+ * test runs with a warning. If `data` is empty, the test runs, and later tests may use what this test leaves there.
  */
 
 import { relative } from 'node:path';
@@ -35,7 +35,7 @@ export const defaultAddressWarning =
   'the test has no etcd member, so etcdctl uses its default address 127.0.0.1:2379, ' +
   'which may be your development etcd: give etcdctl --endpoints';
 
-/** A shim can always be bypassed, and the test cannot see that. */
+/** A shim can always be bypassed, and the test cannot see the bypass. */
 export const defaultPortHint =
   'a server outside the test listens on port 2379, and etcdctl reaches it if it is called by its path, in a login shell ' +
   'or through a task runner such as mise exec: give such calls --endpoints "$CLUSTERCTL_ENDPOINTS"';

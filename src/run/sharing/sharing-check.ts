@@ -1,13 +1,13 @@
 /**
  * The one check of what a test would share with development: what ran before a test is not the test's. The settings
- * `services` and `shareData` are the consent. Every run has this check, so no entry point can leave it out.
+ * `services` and `shareData` are the consent. Every run has this check, so no entry point can leave the check out.
  *
  * | what                                  | is judged                          | in                    |
  * |---------------------------------------|------------------------------------|-----------------------|
  * | folders and ports of etcd             | before etcd opens them             | folder-check.ts       |
  * | stop commands, ports of ready checks  | before the process starts          | development-copies.ts |
  * | containers and their volumes          | while the client's request is held | container-check.ts    |
- * | addresses that the test reaches       | while it runs                      | call-watch.ts         |
+ * | addresses that the test reaches       | while the test runs                | call-watch.ts         |
  */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
@@ -39,14 +39,14 @@ export class SharingCheck implements TestSurroundings {
   readonly #policy: WarningPolicy;
   readonly #folders: FolderCheck;
   readonly #containers: ContainerCheck;
-  /** The refusals of processes without autostart, by name. They count once the process starts. */
+  /** The refusals of processes without autostart, by name. A refusal counts once the process starts. */
   readonly #postponed = new Map<string, string>();
   readonly #reported = new Set<string>();
   #isEndedByWarning = false;
   #isDefaultPortTaken: boolean | null = null;
   #ofLaterClusters: readonly string[] = [];
 
-  /** `requestFolder` is a private folder of the run. Without one, calls of etcd are not observed. */
+  /** `requestFolder` is a private folder of the run. Without that folder, calls of etcd are not observed. */
   constructor(options: RunOptions, requestFolder: string | null, services: ServiceMonitor, report: Report) {
     const procfile = options.members === null ? procfileLocation(options) : null;
     this.#isTest = options.isIsolated;
@@ -73,7 +73,7 @@ export class SharingCheck implements TestSurroundings {
     return { isDefaultPortTaken: this.#isDefaultPortTaken === true, ofLaterClusters: this.#ofLaterClusters };
   }
 
-  /** Call this with all processes of the run, before they get their variables. The first call precedes their start. */
+  /** Call this with all processes of the run, before the processes get their variables. The first call precedes their start. */
   async survey(all: readonly ProcessSpec[]): Promise<void> {
     if (!this.#isTest) return;
     if (all.some(({ endpoint }) => endpoint !== null))
@@ -113,7 +113,7 @@ export class SharingCheck implements TestSurroundings {
     const refusal = this.#isTest ? await this.#containers.refusalOf(process.spec, request) : null;
     if (refusal === null) return true;
 
-    // On its stop signal, Compose also stops the dependencies that it has only used.
+    // On its stop signal, Compose also stops the dependencies that Compose has only used.
     if (process.state.type === 'stopping' && request.isOfStopCommand !== true) {
       process.note(`container ${request.container.name} is not the test's, so its client may not ${request.verb} it`);
       return false;
@@ -127,7 +127,7 @@ export class SharingCheck implements TestSurroundings {
     return false;
   }
 
-  /** Call this before a command or a scenario begins. `env` is its environment; null leaves out the hint about etcdctl. */
+  /** Call this before a command or a scenario begins. `env` is the environment of that command or scenario; null leaves out the hint about etcdctl. */
   async advise(env: EnvironmentVariables | null): Promise<void> {
     if (this.#isDefaultPortTaken === true && env !== null && !env['ETCDCTL_ENDPOINTS'])
       this.reportOnce(qualifier('default-port', defaultPortHint));

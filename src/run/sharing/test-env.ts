@@ -36,8 +36,8 @@ export function commandEnv(
 }
 
 /**
- * Returns the variables for the programs that a user of the library starts. A PATH here overrides one that the caller has
- * chosen, so there is one only while a plain etcdctl would reach a server outside the test.
+ * Returns the variables for the programs that a user of the library starts. A PATH here overrides a PATH that the caller has
+ * chosen, so the result has a PATH only while a plain etcdctl would reach a server outside the test.
  */
 export function callerEnv(
   all: readonly ProcessSpec[],
@@ -54,7 +54,7 @@ export function callerEnv(
   };
 }
 
-/** Returns the process with its variables for a test. Under `start`, it only loses the etcdctl default of an outer test. */
+/** Returns the process with its variables for a test. Under `start`, the process only loses the etcdctl default of an outer test. */
 export function withTestEnv(
   process: ProcessSpec,
   spec: Spec,
@@ -108,7 +108,7 @@ export function withTestEnv(
 }
 
 /**
- * Returns the default of etcdctl for a process whose CLUSTERCTL_ENDPOINTS is `told`, or null for that of the run. With
+ * Returns the default of etcdctl for a process whose CLUSTERCTL_ENDPOINTS is `told`, or null for the default of the run. With
  * the relay, the variable has other addresses than the members, in the same order.
  */
 function chosenEndpoints(told: string, all: readonly ProcessSpec[], facts: EtcdctlFacts): string | null {
@@ -137,7 +137,7 @@ function etcdctlEnv(
   };
 }
 
-/** Like `endpointsEnv`, but says so if it replaces a value. That value may have meant a balancer of the Procfile. */
+/** Like `endpointsEnv`, but says so if the result replaces a value. That value may have meant a balancer of the Procfile. */
 function announcedEndpointsEnv(
   env: EnvironmentVariables,
   endpoints: string,

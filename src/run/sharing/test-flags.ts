@@ -17,7 +17,7 @@ export function testFlagsEnv(options: RunOptions): Readonly<Record<string, strin
 }
 
 /**
- * Whether the flags of a command mean the test around it, which has this state folder. `named` is the run that they
+ * Whether the flags of a command mean the test around the command, which has this state folder. `named` is the run that the flags
  * would mean outside a test.
  */
 export function repeatsTestFlags(command: RunOptions, named: Source, stateDir: string): boolean {
