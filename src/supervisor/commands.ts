@@ -43,7 +43,7 @@ export interface RunToChange {
   hold(): () => void;
   /** Returns why a user's request must not start or restart these processes, or null. */
   restartProblem(processes: readonly SupervisedProcess[]): string | null;
-  /** Stops all processes. Resolves when they have exited. */
+  /** Stops all processes. Resolves when all processes have exited. */
   stopAll(): Promise<unknown>;
   /** Called after the processes have been replaced. */
   changed(): void;
@@ -56,7 +56,7 @@ export type Change = (
 
 /**
  * The origin of a request. For a user, processes start from the current files. The run itself, as in a fault, restarts
- * them unchanged, regardless of the state of their dependencies.
+ * the processes unchanged, regardless of the state of their dependencies.
  */
 export type Requester = 'user' | 'run';
 
@@ -74,7 +74,7 @@ export class Commands {
   readonly #run: RunToChange;
   /** Commands that change which processes there are take turns. */
   readonly #queue = new SerialQueue();
-  /** So do those that take members down one at a time. Two at once could cost a cluster its quorum. */
+  /** Commands that take members down one at a time take turns too. Two such commands at once could cost a cluster its quorum. */
   readonly rollings = new SerialQueue();
   /** The processes stopped with `keepRun`, with their `startRequests` at that time. */
   readonly #keepingRun = new WeakMap<SupervisedProcess, number>();
@@ -157,7 +157,7 @@ export class Commands {
     return ok(null);
   }
 
-  /** Begins a request that reads the files. It logs to the first of these processes, or else of the run. */
+  /** Begins a request that reads the files. The request logs to the first of these processes, or else of the run. */
   #rereading(processes: readonly SupervisedProcess[], warn?: Warn): Rereading {
     return new Rereading(warn, (text) => (processes[0] ?? this.#run.processes.all[0])?.note(text));
   }
@@ -206,14 +206,14 @@ export class Commands {
   async #stop(processes: readonly SupervisedProcess[]): Promise<void> {
     const stopped = processes.map((process) => {
       const before = process.starts;
-      // Another request may have started it again before we look.
+      // Another request may have started the process again before we look.
       return process.until(() => process.isDown || process.starts > before || process.state.type === 'waiting');
     });
     this.#run.processes.stop(processes);
     await Promise.all(stopped);
   }
 
-  /** Restarts processes with current settings. For one that is down, this is the same as a start. */
+  /** Restarts processes with current settings. For a process that is down, this is the same as a start. */
   async #restart(named: readonly SupervisedProcess[], rereading: Rereading): Promise<Result<null, string>> {
     const { processes } = this.#run;
     const starting = () => processes.withNeeded(named.filter((process) => process.isDown));
@@ -221,7 +221,7 @@ export class Commands {
     return this.#untilRestarted(named, () => processes.restart(named, starting()));
   }
 
-  /** Calls `wish`, and resolves when each of the processes has started again, waits for that, or stays down. */
+  /** Calls `wish`, and resolves when each of the processes has started again, waits to start, or stays down. */
   async #untilRestarted(processes: readonly SupervisedProcess[], wish: () => void): Promise<Result<null, string>> {
     if (this.#run.isStopping()) return stopped;
     const before = processes.map((process) => process.starts);
@@ -256,7 +256,7 @@ export class Commands {
   }
 
   /**
-   * Restarts processes whose files have changed. Instances of one entry, and etcds, restart one at a time, unless they
+   * Restarts processes whose files have changed. Instances of one entry, and etcds, restart one at a time, unless the processes
    * are already down. Stops early if `superseded` aborts.
    */
   async renew(processes: readonly SupervisedProcess[], superseded: AbortSignal): Promise<Result<null, string>> {
@@ -333,7 +333,7 @@ export class Commands {
     return () => waitForHealth(members, stepTimeoutMs);
   }
 
-  /** Returns the etcds that may belong to the same cluster as this one, including itself, and those left out of the run if the quorum needs them. */
+  /** Returns the etcds that may belong to the same cluster as this etcd, including this etcd, and the etcds left out of the run if the quorum needs them. */
   #membersWith({ spec }: SupervisedProcess): EtcdProcess[] {
     const hint = clusterHintOf(spec.command, spec.env);
     const members = this.#run.processes.all.flatMap((process) => {
@@ -348,7 +348,7 @@ export class Commands {
     return [...members, ...omitted.map((name) => ({ name, state: 'over' }) as const)];
   }
 
-  /** Rereads the files and applies them. An error changes nothing, unless it begins with "reloaded". */
+  /** Rereads the files and applies them. An error changes nothing, unless the message begins with "reloaded". */
   reload(warn?: Warn): Promise<Result<ReloadPlan, string>> {
     return this.#inTurn(async () => {
       const { files, processes } = this.#run;
@@ -364,7 +364,7 @@ export class Commands {
     });
   }
 
-  /** Returns the running processes that these specs would restart, and the generated members that they would replace or remove. */
+  /** Returns the running processes that these specs would restart, and the generated members that the specs would replace or remove. */
   #interruptedBy(specs: readonly ProcessSpec[]): readonly SupervisedProcess[] {
     const running = this.#run.processes.all.filter(isRunning);
     const before = running.map(({ spec }) => spec);
@@ -380,7 +380,7 @@ export class Commands {
     );
   }
 
-  /** Runs `work` after all changes before it, and keeps the run from ending meanwhile. */
+  /** Runs `work` after all earlier changes, and keeps the run from ending meanwhile. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     return this.#queue.run(async () => {
       const release = this.#run.hold();

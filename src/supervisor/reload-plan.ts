@@ -34,7 +34,7 @@ export function planReload(before: readonly ProcessSpec[], after: readonly Proce
   return { ...plan, stop: before.filter((spec) => !fresh.has(spec.name)).map((spec) => spec.name) };
 }
 
-/** Whether a process can keep running. It cannot if its command references another process's port that has moved. */
+/** Whether a process can keep running. The process cannot if its command references another process's port that has moved. */
 export function isSameProgram(before: ProcessSpec, after: ProcessSpec): boolean {
   const hasMoved = (name: string) => {
     const [old, now] = [before.env[name], after.env[name]];
@@ -51,8 +51,8 @@ function programText(spec: ProcessSpec): string {
 }
 
 /**
- * Returns the variables whose change restarts a process. They omit the address variables, so that adding or removing a
- * process restarts no other process: those get the new addresses at their next start. A generated member's bootstrap
+ * Returns the variables whose change restarts a process. The result omits the address variables, so that adding or removing a
+ * process restarts no other process: the other processes get the new addresses at their next start. A generated member's bootstrap
  * settings matter only until the member has data.
  */
 export function ownVariablesOf({ env, generated }: ProcessSpec): ReadonlyMap<string, string | undefined> {
@@ -70,7 +70,7 @@ function restartingSettings(spec: ProcessSpec): readonly unknown[] {
   return settingRows.filter(([, { reload }]) => reload === 'restart').map(([name]) => fields.get(name));
 }
 
-/** Covers every field that is not listed here, so that a reload cannot overlook a new one. */
+/** Covers every field that is not listed here, so that a reload cannot overlook a new field. */
 function treatmentText(spec: ProcessSpec): string {
   const { env, readyEnv, greeting, isManual, generated, participant, ...compared } = spec;
   return JSON.stringify(Object.entries(compared).sort(([a], [b]) => (a < b ? -1 : 1)));

@@ -1,4 +1,4 @@
-/** What one request, such as a rolling restart, tells its user about the files that it reads again. Pure. */
+/** What one request, such as a rolling restart, tells its user about the files that the request reads again. Pure. */
 import { groupBy } from '../base/group-by.ts';
 import type { ControlNote, ControlWarning } from './control/protocol.ts';
 import type { ProcessSpec } from './process/spec.ts';

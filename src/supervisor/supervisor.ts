@@ -35,7 +35,7 @@ export interface ExitPolicy {
 
 /** How a run ended. */
 export interface RunResult {
-  /** The failure that ended it under `exitOnError` or `exitOnAny`, or null. */
+  /** The failure that ended the run under `exitOnError` or `exitOnAny`, or null. */
   readonly failure: { readonly name: string; readonly exit: Exit } | null;
   /** The most recent exit of each process, oldest first. */
   readonly ends: readonly ProcessEnd[];
@@ -52,7 +52,7 @@ export interface ProcessEnd {
   readonly wasUp: boolean;
 }
 
-/** Shell exit codes for a command that is not executable or not found. Spawn failures use them too. */
+/** Shell exit codes for a command that is not executable or not found. Spawn failures use these codes too. */
 const unrunnableCodes = [126, 127];
 /** If a stop takes longer than this, the log names the processes that are still running. */
 const slowAfterMs = 2_000;
@@ -67,16 +67,16 @@ export interface RunFolders extends Required<Pick<ProcessEvents, 'startProblem' 
 export interface RunWatcher {
   started(spec: ProcessSpec, pid: number): void;
   exited(spec: ProcessSpec, exit: Exit): void;
-  /** The state of a process, or whether it is ready, may have changed. */
+  /** The state of a process, or whether the process is ready, may have changed. */
   changed(): void;
-  /** Called at each change, before waiting processes start. False keeps them waiting. */
+  /** Called at each change, before waiting processes start. False keeps those processes waiting. */
   mayStart?(): boolean;
-  /** A client's request about a container is held until this resolves. False drops it. Must not reject. */
+  /** A client's request about a container is held until this resolves. False drops the request. Must not reject. */
   admitsRequest?(process: SupervisedProcess, request: ContainerRequest): Promise<boolean>;
-  /** Knows what has happened to the folders of the run. Without it, every process may start, and no folder moves. */
+  /** Knows what has happened to the folders of the run. Without this object, every process may start, and no folder moves. */
   readonly folders?: RunFolders;
   /**
-   * All processes are about to be stopped. They get their signal when the promise resolves, or at once if it is null.
+   * All processes are about to be stopped. The processes get their signal when the promise resolves, or at once if the result is null.
    */
   ending(): Promise<void> | null;
 }
@@ -91,7 +91,7 @@ export class Supervisor {
   readonly #runTag: string;
   readonly #scan = new ProcessScan();
   readonly #pipes = new PipePool();
-  /** The number of tags given out so far. Each instance has its own. */
+  /** The number of tags given out so far. Each instance has its own tag. */
   #instances = 0;
   #running = false;
   readonly #policy: ExitPolicy;
@@ -103,7 +103,7 @@ export class Supervisor {
   #wasOrdered = false;
   readonly #ends = new Map<string, ProcessEnd>();
   #stopping = false;
-  /** Nothing may start any more, because nobody would supervise it. */
+  /** Nothing may start any more, because nobody would supervise a new process. */
   #isOver = false;
   #holds = 0;
   readonly #watches = new Watches(
@@ -158,7 +158,7 @@ export class Supervisor {
     return this.#processes.downServices;
   }
 
-  /** Call this when a service has come up or gone down. Processes that have waited for it start. */
+  /** Call this when a service has come up or gone down. Processes that have waited for the service start. */
   servicesChanged(services: readonly ServiceFacts[]): void {
     this.#processes.downServices = services.filter(({ isUp }) => !isUp);
     if (this.#running && !this.#isOver) this.#changed();
@@ -180,7 +180,7 @@ export class Supervisor {
     for (const folder of folders) this.#guard.ownFolder(folder);
   }
 
-  /** Sets the sequence that restores the terminal if this process is killed. Pass '' once it is restored. */
+  /** Sets the sequence that restores the terminal if this process is killed. Pass '' once the terminal is restored. */
   terminalTaken(undo: string): void {
     this.#guard.terminalTaken(undo);
   }
@@ -213,7 +213,7 @@ export class Supervisor {
     return created;
   }
 
-  /** Starts these processes and their dependencies, unless stopping. Dormant ones start only as dependencies. */
+  /** Starts these processes and their dependencies, unless stopping. Dormant processes start only as dependencies. */
   run(processes = this.processes): void {
     if (this.#stopping) return;
     this.#keepAlive = setInterval(() => {}, keepAliveMs);
@@ -292,7 +292,7 @@ export class Supervisor {
     return this.#commands.execute(request, requester, warn);
   }
 
-  /** Rereads the files and applies them. An error changes nothing, unless it begins with "reloaded". */
+  /** Rereads the files and applies them. An error changes nothing, unless the message begins with "reloaded". */
   reload(): Promise<Result<ReloadPlan, string>> {
     return this.#commands.reload();
   }
@@ -312,7 +312,7 @@ export class Supervisor {
     for (const process of this.processes) process.killNow();
   }
 
-  /** Logs a summary of why an exited etcd could not listen on its ports. Its own output is verbose. */
+  /** Logs a summary of why an exited etcd could not listen on its ports. The etcd's own output is verbose. */
   async #explain(process: SupervisedProcess): Promise<void> {
     const { refused } = await portConflicts([process.spec]);
     const reasons = refused.get(process.spec.name) ?? [];
@@ -320,7 +320,7 @@ export class Supervisor {
   }
 
   #ended(name: string, exit: Exit, wanted: boolean, again: boolean): void {
-    this.#ends.delete(name); // so that the order is that of the last ends
+    this.#ends.delete(name); // so that the order follows the last ends
     const process = this.processes.find((candidate) => candidate.spec.name === name);
     this.#ends.set(name, { name, exit, stopping: wanted, wasUp: this.#wasUp(process, exit) });
     if (exit.code !== 0 && !wanted && !this.#stopping && process?.spec.endpoint !== null && process !== undefined)
@@ -335,7 +335,7 @@ export class Supervisor {
   }
 
   #wasUp(process: SupervisedProcess | undefined, { code }: Exit): boolean {
-    if (process === undefined || code === 0) return true; // a reload has removed it, or it has done its work
+    if (process === undefined || code === 0) return true; // a reload has removed the process, or the process has done its work
     const isShellOnly = process.spec.ready.type === 'started' && unrunnableCodes.includes(code ?? 0);
     return !isShellOnly && process.wasReady;
   }

@@ -46,7 +46,7 @@ export interface KnownProcesses {
 /** Validates key bindings. The caller supplies this, because only the dashboard knows its actions. */
 export type CheckKeys = (keys: DashboardConfig['keys']) => readonly KeyProblem[];
 
-/** Parses the file and checks the names in it against `known`, unless that is null. Never throws on user input. */
+/** Parses the file and checks the names in the file against `known`, unless `known` is null. Never throws on user input. */
 export function parseConfig(
   file: string,
   text: string,
@@ -281,7 +281,7 @@ function toCluster(name: string, raw: RawCluster): DeclaredCluster {
     ...((remove ?? add ?? moveLeader) !== undefined && { commands }),
   };
   if (check === undefined || check.type === 'port') return { ...cluster, question: null };
-  // Commands are run less often, because each one is a new process.
+  // Commands are run less often, because each command is a new process.
   const timing = { intervalMs: check.type === 'exec' ? 500 : 250, timeoutMs: 2_000, ...toTiming(raw) };
   return { ...cluster, question: { ...check, path, termPath, commitPath, ...timing } };
 }

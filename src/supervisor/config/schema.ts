@@ -1,4 +1,4 @@
-/** The schema of `clusterctl.yaml`. It is loaded only if there is such a file, because zod takes time to load. */
+/** The schema of `clusterctl.yaml`. This module is loaded only if there is such a file, because zod takes time to load. */
 
 import * as z from 'zod';
 import { listed } from '../../base/english.ts';
@@ -176,7 +176,7 @@ const procfileError = 'expected the name of a file in this folder, such as Procf
 const testHostsError = 'expected host names or IP addresses, as in [db.staging.example]';
 const basePortError = 'expected a port from 1 to 65535, auto or none';
 
-/** The keys that name other files of the project, or say how to read them. */
+/** The keys that name other files of the project, or say how to read those files. */
 export const declaredFilesSchema = z.object({
   procfile: z
     .string({ error: procfileError })
@@ -243,7 +243,7 @@ export type WrittenConfig = z.input<typeof configSchema>;
 export type DeclaredFiles = z.output<typeof declaredFilesSchema>;
 export type RawCluster = z.output<typeof clusterSchema>;
 
-/** The keys that are allowed in each part of the file, for the hint on an unknown one. */
+/** The keys that are allowed in each part of the file, for the hint on an unknown key. */
 export const knownKeys = {
   file: Object.keys(configSchema.shape),
   defaults: Object.keys(defaultsSchema.shape),

@@ -1,4 +1,4 @@
-/** The settings of `clusterctl.yaml`, and what they mean for a single process. Pure. */
+/** The settings of `clusterctl.yaml`, and what the settings mean for a single process. Pure. */
 
 import { expand, referencedVariables } from '../../base/expand.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -59,7 +59,7 @@ export const emptyConfig: Config = {
 
 type Named = Pick<Spec, 'name' | 'entry'>;
 
-/** Returns the settings for the instance itself. Those under its own name win over those of its entry. */
+/** Returns the settings for the instance itself. The settings under the instance's own name win over the settings of its entry. */
 export function ownSettings(config: Config, { name, entry }: Named): Settings {
   const ofEntry = config.processes.get(entry) ?? noSettings;
   return name === entry ? ofEntry : mergeSettings(ofEntry, config.processes.get(name) ?? noSettings);
@@ -78,7 +78,7 @@ export function dependenciesOf(config: Config, spec: Named, specs: readonly Name
     .map((other) => other.name);
 }
 
-/** Returns the endpoint with `$PORT` expanded, or null if none is set. Fails if it needs a missing PORT. */
+/** Returns the endpoint with `$PORT` expanded, or null if none is set. Fails if the endpoint needs a missing PORT. */
 export function resolveEndpoint({ endpoint }: EtcdSettings, port: number | null): Result<string | null, string> {
   if (endpoint === null) return ok(null);
   if (port === null && referencedVariables(endpoint).includes('PORT'))

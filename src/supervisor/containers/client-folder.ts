@@ -24,7 +24,7 @@ export class ClientFolder {
     return existsSync(join(this.path, clientFiles[file]));
   }
 
-  /** Creates the folder, or removes all but the socket. Returns false if that fails. */
+  /** Creates the folder, or removes all but the socket. Returns false on failure. */
   reset(): boolean {
     return tryOr(() => {
       if (!this.create()) return false;
@@ -38,7 +38,7 @@ export class ClientFolder {
     return makePrivateFolder(dirname(this.path)).ok && makePrivateFolder(this.path).ok;
   }
 
-  /** Responds to the new announcements. A client goes direct if `accepts` refuses it, or its files cannot be written. */
+  /** Responds to the new announcements. A client goes direct if `accepts` refuses the announcement, or the client's files cannot be written. */
   respond(accepts: (announcement: Announcement, variablesPipe: string) => boolean): void {
     const names = namesIn(this.path);
     for (const name of names.filter((one) => one.endsWith(clientFiles.announcement))) {
@@ -60,7 +60,7 @@ export class ClientFolder {
   #accept(client: string, announcement: Announcement): void {
     const { createsProject, context, engine } = announcement;
     const builder = createsProject ? writeBuildxStore(client + clientFiles.buildxStore, announcement) : null;
-    // Such a builder loads its image into the engine of DOCKER_HOST, which Compose 2.37 to 2.39.2 does not set for it.
+    // Such a builder loads its image into the engine of DOCKER_HOST, which Compose 2.37 to 2.39.2 does not set for the builder.
     const needsHost = builder !== null && context !== 'default';
     writeFileSync(client + clientFiles.acceptance, needsHost ? `unix://${engine}\n` : '');
   }

@@ -1,6 +1,6 @@
 /**
  * Puts shims for `docker` and `docker-compose` first on the PATH of a run's processes. A shim leads the real client to
- * the socket of its process (engine-socket.ts). DOCKER_HOST is not set for the process itself, because programs such as
+ * the socket of the client's process (engine-socket.ts). DOCKER_HOST is not set for the process itself, because programs such as
  * Testcontainers mount that socket into containers.
  */
 
@@ -15,12 +15,12 @@ import { ComposeTurns } from './compose-turns.ts';
 import { shimScript } from './shim-script.ts';
 
 export interface ClientShim {
-  /** The folder with the shims, for the beginning of the PATH. It is the same in all runs, because build tools key caches on the PATH. */
+  /** The folder with the shims, for the beginning of the PATH. The folder is the same in all runs, because build tools key caches on the PATH. */
   readonly programs: string;
   /** The real `docker`. */
   readonly client: string;
   readonly folder: ClientFolder;
-  /** For the clients that stop containers. It does not exist yet. */
+  /** For the clients that stop containers. The folder does not exist yet. */
   readonly stopFolder: ClientFolder;
 }
 
@@ -33,16 +33,16 @@ export class ClientShims {
   readonly #onFolder: (folder: string) => void;
   /** The clients on each PATH. */
   readonly #found = new Map<string, { readonly client: string | null; readonly compose: string | null }>();
-  /** The folder of the run's sockets. Undefined until it is needed, and null if it cannot be created. */
+  /** The folder of the run's sockets. Undefined until the folder is needed, and null if the folder cannot be created. */
   #folder: string | null | undefined;
 
-  /** `runTag` is the prefix of the tags of the run's processes. `onFolder` gets the run's folder once it exists. */
+  /** `runTag` is the prefix of the tags of the run's processes. `onFolder` gets the run's folder once the folder exists. */
   constructor(runTag: string, onFolder: (folder: string) => void) {
     this.#runTag = runTag;
     this.#onFolder = onFolder;
   }
 
-  /** Returns the shim for the process with this tag. Null if its PATH has no `docker`, or the temporary folder is unusable. */
+  /** Returns the shim for the process with this tag. Null if the process's PATH has no `docker`, or the temporary folder is unusable. */
   for(tag: string, path: string): ClientShim | null {
     const found = this.#found.get(path) ?? {
       client: findOnPath('docker', withoutShims(path)),
@@ -54,7 +54,7 @@ export class ClientShims {
     if (this.#folder === null) return null;
     const folder = new ClientFolder(join(this.#folder, tag.slice(this.#runTag.length)));
     if (!folder.reset()) return null;
-    // Scripts test whether docker-compose is installed, so it gets a shim only if it is.
+    // Scripts test whether docker-compose is installed, so docker-compose gets a shim only if it is installed.
     const programs = installShims({
       docker: shimScript('docker', found.client),
       ...(found.compose !== null && { 'docker-compose': shimScript('docker-compose', found.compose) }),

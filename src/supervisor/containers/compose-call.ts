@@ -12,7 +12,7 @@ export interface ComposeCall {
   readonly startsDependencies: boolean;
 }
 
-/** What a call starts, or uses as it is if it is running. */
+/** The services that a call starts, or uses unchanged if they are running. */
 export interface ComposeServices {
   readonly named: readonly string[];
   readonly dependencies: readonly string[];
@@ -63,7 +63,7 @@ export function servicesOf(call: ComposeCall, selected: readonly string[], isGue
 }
 
 /**
- * For a call about which Compose cannot be asked. The labels of a service's container have its dependencies. A named
+ * For a call about which Compose cannot be asked. The labels of a service's container have the service's dependencies. A named
  * service without a container may depend on any other.
  */
 export function guessServices(call: ComposeCall, project: string, all: readonly ListedContainer[]): ComposeServices {

@@ -1,6 +1,6 @@
 /**
  * Asks Compose which services a call starts, with the folder, the variables and the flags of that call. Both the
- * variables and Compose's output hold secrets, so they pass through pipes, and only the names of the services are kept.
+ * variables and Compose's output hold secrets, so both pass through pipes, and only the names of the services are kept.
  */
 import { constants, openSync } from 'node:fs';
 import { Socket } from 'node:net';
@@ -22,17 +22,17 @@ import type { Announcement } from './shim-script.ts';
 /** Compose waits for ever if one of its files is a named pipe whose writer has gone. */
 const timeoutMs = 10_000;
 
-/** A Compose client that is about to start services. It must be closed. */
+/** A Compose client that is about to start services. The object must be closed. */
 export class ComposeClient {
   readonly #announcement: Announcement;
   readonly #call: ComposeCall;
   readonly #pid: number;
   readonly #closed = new AbortController();
   readonly #exited = new AbortController();
-  /** The shell commands that export the client's variables. Null if they do not arrive. */
+  /** The shell commands that export the client's variables. Null if the commands do not arrive. */
   readonly #exports: Promise<Buffer | null>;
 
-  /** The shim writes its variables into the named pipe `variablesPipe`, whose name begins with its pid. */
+  /** The shim writes its variables into the named pipe `variablesPipe`, whose name begins with the shim's pid. */
   constructor(announcement: Announcement, call: ComposeCall, variablesPipe: string) {
     this.#announcement = announcement;
     this.#call = call;
@@ -47,7 +47,7 @@ export class ComposeClient {
     return isAlive(this.#pid);
   }
 
-  /** Call this while the client waits for its listing of `project`: it has read its files by then. Never rejects. */
+  /** Call this while the client waits for its listing of `project`: the client has read its files by then. Never rejects. */
   async services(project: string, all: readonly ListedContainer[]): Promise<ComposeServices> {
     const call = this.#call;
     if (call.named.length > 0 && !call.startsDependencies) return servicesOf(call, call.named);
@@ -93,7 +93,7 @@ export class ComposeClient {
 /** Resolves to what arrives in a named pipe before a NUL. On macOS, Node does not see the end of such a pipe. */
 function readExports(path: string, signal: AbortSignal): Promise<Buffer | null> {
   return new Promise((resolve) => {
-    // With both directions, the pipe does not end before the shim has opened it.
+    // With both directions, the pipe does not end before the shim has opened the pipe.
     const fd = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
     const pipe = new Socket({ fd, readable: true, writable: false, signal }).unref();
     const chunks: Buffer[] = [];

@@ -5,26 +5,26 @@ import type { Address, ContainerTraits } from '../participant.ts';
 
 export interface Container extends Omit<ContainerTraits, 'isRunning' | 'hasAnonymousVolume'> {
   readonly id: string;
-  /** The id of its image. */
+  /** The id of the container's image. */
   readonly image: string;
-  /** Its Compose project and service, as `PROJECT/SERVICE`. Null if Compose has not created it. */
+  /** The container's Compose project and service, as `PROJECT/SERVICE`. Null if Compose has not created the container. */
   readonly composeService: string | null;
-  /** Whether `compose run` has created it. `compose up` does not count such a container among those of the service. */
+  /** Whether `compose run` has created the container. `compose up` does not count such a container among the containers of the service. */
   readonly isOneOff: boolean;
   /** `running` includes the delay of a restart policy. */
   readonly state: 'created' | 'running' | 'paused' | 'stopped' | 'removed';
-  /** Its TCP ports on the host. Before a start or restart, those that the engine chooses are missing. */
+  /** The container's TCP ports on the host. Before a start or restart, the ports that the engine chooses are missing. */
   readonly published: readonly Address[];
-  /** It listens on the host's ports directly, and publishes none. */
+  /** The container listens on the host's ports directly, and publishes none. */
   readonly hasHostNetwork: boolean;
   readonly anonymousVolumes: readonly string[];
-  /** The stop signal that its image or `--stop-signal` declares, such as `SIGINT`. Null if there is none. */
+  /** The stop signal that the container's image or `--stop-signal` declares, such as `SIGINT`. Null if there is none. */
   readonly stopSignal: string | null;
   /** What `stop_grace_period` or `--stop-timeout` declares, which may be infinite. Null if there is none. */
   readonly stopTimeoutMs: number | null;
 }
 
-/** Parses the response to `GET /containers/ID/json`. Returns null if it has no id. */
+/** Parses the response to `GET /containers/ID/json`. Returns null if the response has no id. */
 export function parseContainer(json: JsonObject): Container | null {
   const id = textOf(json['Id']);
   if (!/^[\da-f]+$/.test(id)) return null;
@@ -34,7 +34,7 @@ export function parseContainer(json: JsonObject): Container | null {
   const config = objectOf(json['Config']);
   const writable = listOf(json['Mounts']).filter((mount) => mount['RW'] === true);
   const volumes = writable.filter((mount) => mount['Type'] === 'volume').map((mount) => textOf(mount['Name']));
-  // The engine removes a volume with its container unless the request has named it, or another container has it.
+  // The engine removes a volume with its container unless the request has named the volume, or another container has the volume.
   const requested = JSON.stringify([host['Binds'], host['Mounts']]);
   const isBorrowed = Array.isArray(host['VolumesFrom']) && host['VolumesFrom'].length > 0;
   const named = volumes.filter((name) => isBorrowed || requested.includes(name));
@@ -67,9 +67,9 @@ export function parseContainer(json: JsonObject): Container | null {
 /** A container as a listing describes it. */
 export interface ListedContainer extends Pick<Container, 'id' | 'name' | 'composeService' | 'isOneOff'> {
   readonly isAlive: boolean;
-  /** The services of its Compose project on which it depends, as `PROJECT/SERVICE`. */
+  /** The services of the Compose project on which the container depends, as `PROJECT/SERVICE`. */
   readonly composeDependencies: readonly string[];
-  /** Its TCP ports on the host. */
+  /** The container's TCP ports on the host. */
   readonly ports: readonly number[];
   readonly mounts: readonly Mount[];
 }
@@ -108,7 +108,7 @@ export function parseListing(json: unknown): readonly ListedContainer[] {
 }
 
 /**
- * Parses the response to `GET /volumes`. Returns what each volume really is, unless the engine keeps its data: a folder
+ * Parses the response to `GET /volumes`. Returns what each volume really is, unless the engine keeps the volume's data: a folder
  * of the host, or a volume that is named after its device, such as an NFS export.
  */
 export function parseVolumeStorage(json: JsonObject): ReadonlyMap<string, Omit<Mount, 'isWritable'>> {

@@ -1,4 +1,4 @@
-/** A client of the Docker Engine API on a unix socket. Its methods never reject. */
+/** A client of the Docker Engine API on a unix socket. The client's methods never reject. */
 import { existsSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { type HttpAnswer, httpRequest } from '../../base/http-request.ts';
@@ -38,7 +38,7 @@ export class DockerEngine {
     return ok({ ...container, folders: container.folders.map(onHost) });
   }
 
-  /** Resolves to all containers, also those that do not run. */
+  /** Resolves to all containers, also the containers that do not run. */
   async list(): Promise<Result<readonly ListedContainer[], string>> {
     const response = await this.#request('GET', 'json?all=1');
     if (!response.ok) return response;
@@ -68,7 +68,7 @@ export class DockerEngine {
     return !response.ok || !['null', '[]'].includes(response.value.body.trim());
   }
 
-  /** The engine responds to `kill` and `stop` when the container has exited. Neither triggers its restart policy. */
+  /** The engine responds to `kill` and `stop` when the container has exited. Neither triggers the container's restart policy. */
   act({ id }: Container, action: 'kill' | 'pause' | 'unpause'): Promise<Result<void, string>> {
     return this.#change('POST', `${id}/${action}`);
   }
@@ -84,7 +84,7 @@ export class DockerEngine {
     return this.#change('DELETE', `${id}?v=${keepsVolumes ? 0 : 1}`);
   }
 
-  /** Runs a command in a new container of the same image, without a network, and removes that. `bind` is `SOURCE:TARGET`. */
+  /** Runs a command in a new container of the same image, without a network, and removes the new container. `bind` is `SOURCE:TARGET`. */
   async runAsRoot({ image }: Container, command: readonly string[], bind: string): Promise<void> {
     const config = { Image: image, User: '0', Entrypoint: command, HostConfig: { Binds: [bind], NetworkMode: 'none' } };
     const created = await this.#request('POST', 'create', defaultTimeoutMs, JSON.stringify(config));

@@ -16,7 +16,7 @@ export interface Exchange extends EngineRequest {
 export interface RequestListener {
   /** Returns the path of the engine's socket, or null to refuse the connection. */
   upstream(): string | null;
-  /** The request is held until this resolves. False drops it with its connection. Must not reject. */
+  /** The request is held until this resolves. False drops the request with its connection. Must not reject. */
   onRequest(exchange: Exchange): Promise<boolean>;
 }
 
@@ -26,7 +26,7 @@ export class EngineSocket {
   readonly #sockets = new Set<Socket>();
   readonly #listener: RequestListener;
 
-  /** Listens at once. If that fails, `path` does not exist, and the shim lets the client connect directly. */
+  /** Listens at once. If listening fails, `path` does not exist, and the shim lets the client connect directly. */
   constructor(path: string, listener: RequestListener) {
     this.#listener = listener;
     this.#path = path;

@@ -18,18 +18,18 @@ import { createdId, InterruptedCreations } from './interrupted-creations.ts';
 import { Ownership } from './ownership.ts';
 import { defaultStopTimeoutMs, type StopTimeout, StopTimeouts } from './stop-timeouts.ts';
 
-/** How long the engine may take to remove a container after its exit. Until then, its name is taken. */
+/** How long the engine may take to remove a container after its exit. Until then, the container's name is taken. */
 const removalTimeoutMs = 30_000;
-/** Kills and further requests about a container wait for its start, but not for longer than this. */
+/** Kills and further requests about a container wait for the container's start, but not for longer than this. */
 const startTimeoutMs = 30_000;
 /** A restart policy, or a client outside the run, changes a container and its ports without a request of the instance. */
 const refreshMs = 1_000;
-/** How long a container may outlast the signal that its client has passed on, before it gets its own stop signal. */
+/** How long a container may outlast the signal that its client has passed on, before the container gets its own stop signal. */
 const ownSignalAfterMs = 2_000;
 
 export interface Grace {
   readonly graceMs: number;
-  /** The user has chosen the grace period, so it overrides the stop timeouts of containers. */
+  /** The user has chosen the grace period, so that period overrides the stop timeouts of containers. */
   readonly isGraceChosen: boolean;
 }
 
@@ -44,7 +44,7 @@ export interface GracefulStop extends Grace {
 export interface ContainerRequest {
   /**
    * The last part of the request's path, such as `start`, or `remove` for DELETE. Compose sends no request about a
-   * container that it finds running: that is `use` for a named service, and `depend` for a dependency.
+   * container that Compose finds running: the verb is then `use` for a named service, and `depend` for a dependency.
    */
   readonly verb: string;
   /** Compose could not be asked whether the call needs this container. */
@@ -56,7 +56,7 @@ export interface ContainerRequest {
   readonly engine: DockerEngine;
 }
 
-/** The request is held until this resolves. False drops it. Must not reject. */
+/** The request is held until this resolves. False drops the request. Must not reject. */
 export type RequestScreen = (request: ContainerRequest) => Promise<boolean>;
 
 type Decision = 'pass' | 'start' | 'drop';
@@ -81,11 +81,11 @@ export class OwnedContainers {
   #hasDroppedRequest = false;
   readonly #ownership = new Ownership();
   readonly #interrupted = new InterruptedCreations();
-  /** As last inspected, by id. Those that have exited stay. */
+  /** As last inspected, by id. Containers that have exited stay. */
   readonly #containers = new Map<string, Container>();
   /** Each kills a container if the supervisor dies. */
   readonly #standbys = new Map<string, Shell>();
-  /** By id. The requests about one container take turns with its pauses and kills. A stop does not, because a kill cuts it short. */
+  /** By id. The requests about one container take turns with its pauses and kills. A stop does not, because a kill cuts a stop short. */
   readonly #queues = new Map<string, SerialQueue>();
   /** The requests about containers that have arrived, and are still held. */
   readonly #undecided = new Set<Promise<unknown>>();
@@ -102,7 +102,7 @@ export class OwnedContainers {
   /** Why the engine has not carried out the last pause, resume or kill. */
   #failure: string | null = null;
 
-  /** `client` is the path of `docker`. Inspects its containers until `end`. */
+  /** `client` is the path of `docker`. Inspects the instance's containers until `end`. */
   constructor(engine: DockerEngine, client: string, onChanged: () => void, screen: RequestScreen = async () => true) {
     this.#screen = screen;
     this.engine = engine;
@@ -121,8 +121,8 @@ export class OwnedContainers {
   }
 
   /**
-   * See `RequestListener.onRequest`. A container is owned before the engine gets the request that starts it. A request
-   * waits only for others about its container: Compose misses an exit if it subscribes to events after it.
+   * See `RequestListener.onRequest`. A container is owned before the engine gets the request that starts the container. A request
+   * waits only for other requests about the same container: Compose misses an exit if Compose subscribes to events after the exit.
    */
   async onRequest(exchange: Exchange): Promise<boolean> {
     const { path, isByCompose } = exchange;
@@ -139,7 +139,7 @@ export class OwnedContainers {
 
   /**
    * Call this when Compose lists a project in order to start these services. Resolves to false if the request must be
-   * dropped: Compose sends no request about the `running` containers of the project, but its entry would rely on them.
+   * dropped: Compose sends no request about the `running` containers of the project, but Compose's entry would rely on those containers.
    */
   async admitsRunning(running: readonly ListedContainer[], services: ComposeServices): Promise<boolean> {
     const { named, dependencies, isGuessed } = services;
@@ -212,7 +212,7 @@ export class OwnedContainers {
     return 'pass';
   }
 
-  /** The subscription counts after the requests that came before it, and until its client exits. */
+  /** The subscription counts after the requests that came earlier, and until the subscribing client exits. */
   async #followCompose({ isOpen, closed }: Exchange): Promise<void> {
     await Promise.all(this.#undecided);
     this.#ownership.composeSubscribed(isOpen);
@@ -227,7 +227,7 @@ export class OwnedContainers {
     for (const adopted of this.#ownership.adopted) if (!this.#containers.has(adopted.id)) this.#own(adopted);
   }
 
-  /** Takes over the containers that another entry has started as its dependencies, after this one had attached. */
+  /** Takes over the containers that another entry has started as its dependencies, after this entry had attached. */
   async #adoptStarted(): Promise<void> {
     const adopt = async (id: string) => {
       const inspected = this.#containers.has(id) ? null : await this.engine.inspect(id);
@@ -282,7 +282,7 @@ export class OwnedContainers {
 
   /**
    * Call this before the clients get the stop signal. `docker run` passes that signal on, whatever the image declares, and
-   * PostgreSQL then waits for its clients. A container that outlasts it gets the declared signal.
+   * PostgreSQL then waits for its clients. A container that outlasts the passed signal gets the declared signal.
    */
   expectStop(stop: GracefulStop): void {
     this.#interrupted.onStop();
@@ -325,14 +325,14 @@ export class OwnedContainers {
     return this.#failure === null ? ok(undefined) : err(this.#failure);
   }
 
-  /** Resolves to the containers that are alive. One about which the engine does not respond keeps its last state. */
+  /** Resolves to the containers that are alive. A container about which the engine does not respond keeps its last state. */
   async survivors(): Promise<readonly Container[]> {
     await Promise.all([this.#changes.done, ...this.#undecided]);
     await Promise.all(this.all.map(({ id }) => this.#queueOf(id).run(() => this.#refresh(id))));
     return this.all.filter(isAlive);
   }
 
-  /** Resolves to the running containers whose output or exit a client of the instance waits for, also those of others. */
+  /** Resolves to the running containers whose output or exit a client of the instance waits for, also the containers of other owners. */
   async followed(): Promise<readonly Container[]> {
     await this.#adoptStarted();
     const inspected = await Promise.all([...this.#ownership.followedIds].map((id) => this.engine.inspect(id)));
@@ -355,7 +355,7 @@ export class OwnedContainers {
     if (this.#hasDroppedRequest) await within(this.#removeUnstarted(), removalTimeoutMs);
   }
 
-  /** Compose creates a successor before it stops a container. One that stayed would be a second container of that service. */
+  /** Compose creates a successor before it stops a container. A successor that stayed would be a second container of that service. */
   async #removeUnstarted(): Promise<void> {
     for (const id of await Promise.all(this.#created)) {
       const inspected = id === null ? null : await this.engine.inspect(id);
@@ -389,7 +389,7 @@ export class OwnedContainers {
     this.#onChanged();
   }
 
-  /** The second attempt is for a start that was in flight. The shell has no tag, or a guard would kill it. */
+  /** The second attempt is for a start that was in flight. The shell has no tag, or a guard would kill the shell. */
   #standBy({ id }: Container): Shell {
     const docker = `${shellWord(this.#client)} --host ${shellWord(`unix://${this.engine.socket}`)}`;
     const { PATH, HOME } = process.env;
@@ -425,7 +425,7 @@ export class OwnedContainers {
     });
   }
 
-  /** Call this in the container's queue. Resolves to its state, or to undefined if it is not the instance's. */
+  /** Call this in the container's queue. Resolves to the container's state, or to undefined if the container is not the instance's. */
   async #refresh(id: string): Promise<Container | undefined> {
     const known = this.#containers.get(id);
     if (known === undefined || known.state === 'removed') return known;

@@ -1,4 +1,4 @@
-/** Observes the container clients of one supervised process across its restarts. */
+/** Observes the container clients of one supervised process across the process's restarts. */
 import { delimiter } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pollUntil } from '../../base/poll-until.ts';
@@ -21,7 +21,7 @@ import { StopScreen } from './stop-screen.ts';
 /** A client that has sent no request for this long is not about to start a container. */
 const quietMs = 1_500;
 const startTimeoutMs = 30_000;
-/** A client that still runs, and has sent no request for this long, starts no container. It may attach to none. */
+/** A client that still runs, and has sent no request for this long, starts no container. The client may attach to no container. */
 export const clientStartTimeoutMs = 15_000;
 
 export class ProcessContainers {
@@ -51,7 +51,7 @@ export class ProcessContainers {
     this.#onChanged = onChanged;
   }
 
-  /** The containers of the newest instance. Null unless one of its clients has connected. */
+  /** The containers of the newest instance. Null unless one of the instance's clients has connected. */
   get owned(): OwnedContainers | null {
     return this.#owned;
   }
@@ -66,7 +66,7 @@ export class ProcessContainers {
     return this.#shim?.folder.has('called') === true;
   }
 
-  /** Whether a client of the running instance has failed to connect to its socket, as that of a snap does. */
+  /** Whether a client of the running instance has failed to connect to its socket, as a client from a snap does. */
   get isUnreachable(): boolean {
     return this.#shim?.folder.has('unreachable') === true;
   }
@@ -77,12 +77,12 @@ export class ProcessContainers {
     return shim !== null && (command.includes(shim.folder.socket) || command.includes(shim.programs));
   }
 
-  /** The containers of the last instance that had any, so that they are known while the process is down. */
+  /** The containers of the last instance that had any, so that the containers are known while the process is down. */
   get known(): readonly Container[] {
     return this.#known;
   }
 
-  /** Call this before an instance starts. Returns its environment with the shims, if it needs them. */
+  /** Call this before an instance starts. Returns the instance's environment, with the shims if the instance needs them. */
   begin(env: EnvironmentVariables, isObserved: boolean, screensStops = false): EnvironmentVariables {
     this.#owned = null;
     this.#lastActiveMs = performance.now();
@@ -130,9 +130,9 @@ export class ProcessContainers {
     await this.#owned?.end();
   }
 
-  /** Compose is asked only if the project has running containers. About any other container, its client sends a request. */
+  /** Compose is asked only if the project has running containers. About any other container, the Compose client sends a request. */
   async #admitsListing(project: string, owned: OwnedContainers): Promise<boolean> {
-    // The listing does not show whose it is, so clients that run at once take one listing each.
+    // The listing does not show which client has requested it, so clients that run at once take one listing each.
     const clients = this.#composeClients;
     while (clients[0]?.isRunning === false) clients.shift()?.close();
     const client = clients.shift();
@@ -161,7 +161,7 @@ export class ProcessContainers {
   }
 
   /**
-   * Resolves to whether a client of the instance has yet to start a container, or to take one over. Until then, only
+   * Resolves to whether a client of the instance has yet to start a container, or to take a container over. Until then, only
    * another server can pass the entry's ready check. `parts` lists the processes of the instance.
    */
   async isStarting(spec: ProcessSpec, parts: () => readonly number[]): Promise<boolean> {
@@ -208,7 +208,7 @@ export class ProcessContainers {
     return shim === null ? null : this.#owned;
   }
 
-  /** An instance has the containers of one engine, which its first client names. */
+  /** An instance has the containers of one engine, which the instance's first client names. */
   #accepts(announcement: Announcement, variablesPipe: string, { client }: ClientShim): boolean {
     const { engine, createsProject, composeCall } = announcement;
     if (this.#owned === null) {

@@ -1,19 +1,19 @@
-/** The script that stands in for `docker` and `docker-compose`. It is the same for all runs with that client. Pure. */
+/** The script that stands in for `docker` and `docker-compose`. The script is the same for all runs with that client. Pure. */
 import { leaveShimFolder } from '../process/shims.ts';
 import { type ComposeCall, parseComposeCall } from './compose-call.ts';
 
 export type ClientProgram = 'docker' | 'docker-compose';
 
-/** Names the folder of a process's socket. Without it, a shim runs the client directly. */
+/** Names the folder of a process's socket. Without this variable, a shim runs the client directly. */
 export const clientFolderVariable = 'CLUSTERCTL_DOCKER';
 
 /** The same for clients that stop or remove containers (stop-screen.ts). Only a test sets this variable. */
 export const stopFolderVariable = 'CLUSTERCTL_DOCKER_STOPS';
 
-/** The Compose project that a probe lists. It never has a container. */
+/** The Compose project that a probe lists. The project never has a container. */
 export const probeProject = 'clusterctl-probe';
 
-/** The files in the folder of a process. Those of one client begin with its pid. */
+/** The files in the folder of a process. The names of one client's files begin with the client's pid. */
 export const clientFiles = {
   socket: 'socket',
   /** Every shim creates this file. */
@@ -22,7 +22,7 @@ export const clientFiles = {
   unreachable: 'unreachable',
   /** A shim writes this file, as `parseAnnouncement` reads it, and then lets the client connect once. */
   announcement: '.announcement',
-  /** The supervisor's response. It is empty, or has the DOCKER_HOST for a client that has none. */
+  /** The supervisor's response. The file is empty, or has the DOCKER_HOST for a client that has none. */
   acceptance: '.acceptance',
   /** The named pipe into which the shim of an accepted Compose client writes its variables, unless the supervisor has removed the pipe. */
   variables: '.variables',
@@ -33,7 +33,7 @@ export const clientFiles = {
 export interface Announcement {
   /** Whether the client is Compose with a subcommand that builds images and creates containers. */
   readonly createsProject: boolean;
-  /** The name of the client's context. It is `default` if DOCKER_HOST is set. */
+  /** The name of the client's context. The name is `default` if DOCKER_HOST is set. */
   readonly context: string;
   /** The path of the engine's socket. */
   readonly engine: string;
@@ -46,7 +46,7 @@ export interface Announcement {
   readonly composeCall: ComposeCall | null;
 }
 
-/** Returns null if the shim has not written all of it yet. */
+/** Returns null if the shim has not written the whole announcement yet. */
 export function parseAnnouncement(text: string): Announcement | null {
   const [command = '', context = '', engine = '', buildxStore = '', program = '', cwd = '', at, count, ...words] =
     text.split('\0');
@@ -64,9 +64,10 @@ const probes: Readonly<Record<ClientProgram, string>> = {
 };
 
 /**
- * The script leads a client to the socket only if its subcommand can start or follow a container, takes a turn, or in a test stops a container, its flags choose no
- * engine, its context has a unix socket, and a probe has passed through. Every other client costs no further process.
- * A subcommand that is misread leaves the client unobserved, so that faults are refused. `found` is the path of the real program.
+ * The script leads a client to the socket only if the client's subcommand can start or follow a container, takes a
+ * turn, or in a test stops a container, the client's flags choose no engine, the client's context has a unix socket,
+ * and a probe has passed through. Every other client costs no further process. A subcommand that is misread leaves the
+ * client unobserved, so that faults are refused. `found` is the path of the real program.
  */
 export function shimScript(program: ClientProgram, found: string): string {
   const { socket, called, unreachable, announcement, acceptance, variables, buildxStore } = clientFiles;

@@ -14,7 +14,7 @@ export class StartedContainers {
     if (composeService !== null && !isOneOff) this.#services.add(composeService);
   }
 
-  /** Call this when Compose looks for the containers of a project in order to start these services, as far as they are known. */
+  /** Call this when Compose looks for the containers of a project in order to start these services, as far as the services are known. */
   addComposeCall(project: string, services: readonly string[]): void {
     this.#projects.add(project);
     for (const service of services) this.#services.add(`${project}/${service}`);

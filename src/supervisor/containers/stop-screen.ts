@@ -1,6 +1,6 @@
 /**
  * Screens the clients of a test's process that stop or remove containers, such as `docker compose down` in a trap or a
- * stop command. They have a socket of their own, so that their requests do not change what the process owns.
+ * stop command. These clients have a socket of their own, so that their requests do not change what the process owns.
  */
 import type { ClientFolder } from './client-folder.ts';
 import { DockerEngine } from './docker-engine.ts';

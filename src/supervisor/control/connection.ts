@@ -1,4 +1,4 @@
-/** One control connection of a supervisor. Its requests are handled sequentially. */
+/** One control connection of a supervisor. The connection's requests are handled sequentially. */
 import type { Socket } from 'node:net';
 import type { Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -27,7 +27,7 @@ import { isToken } from './token.ts';
 /** How long the client may take to read the last response. */
 export const closeGraceMs = 500;
 /**
- * The timeout from a client's first byte to the end of its first valid request. It does not start at connect, because
+ * The timeout from a client's first byte to the end of its first valid request. The timeout does not start at connect, because
  * some programs connect long before they send a request.
  */
 const firstRequestMs = 10_000;
@@ -42,11 +42,11 @@ export interface RemoteTerminal {
 
 export interface Handler {
   answer(request: AnyRequest): Promise<ControlReply>;
-  /** Streams events until the returned function is called. First replays those since `sinceMs`, unless it is null. */
+  /** Streams events until the returned function is called. First replays the events since `sinceMs`, unless `sinceMs` is null. */
   follow(sinceMs: number | null, onMessage: (event: RunEvent) => void): () => void;
   /** Streams the output of these processes as complete JSON lines, until the returned function is called. */
   lines(names: readonly string[], onMessage: (records: Buffer) => void): () => void;
-  /** Connects `viewer` to the terminal of a process. Returns null if it has none any more. */
+  /** Connects `viewer` to the terminal of a process. Returns null if the process has no terminal any more. */
   terminal(name: string, viewer: TerminalViewer): RemoteTerminal | null;
   /** Absent if `answer` refuses `dashboard` requests. */
   readonly dashboard?: DashboardBackend;
@@ -83,14 +83,14 @@ export class ControlConnection {
     socket.on('data', this.#onData);
     socket.once('end', () => {
       this.#hasLeft = true;
-      if (this.#answering !== null) return; // the connection ends after that
+      if (this.#answering !== null) return; // the connection ends after the pending response
       if (this.#isClosing || this.#onInput !== null) socket.end();
       else this.#take('');
     });
     socket.once('close', () => clearTimeout(this.#firstRequestTimer ?? undefined));
   }
 
-  /** Whether the client has closed its end. It may still be waiting for responses, as `nc -N` does. */
+  /** Whether the client has closed its end. The client may still be waiting for responses, as `nc -N` does. */
   get hasLeft(): boolean {
     return this.#hasLeft;
   }
@@ -269,7 +269,7 @@ export class ControlConnection {
     this.#routeInput(parseDashboardInput, stream);
   }
 
-  /** Passes all further lines to `stream`, and closes it with the connection. */
+  /** Passes all further lines to `stream`, and closes the stream with the connection. */
   #routeInput<Input>(
     parse: (line: string) => Result<Input, string>,
     stream: { take(input: Input): void; close(): void },

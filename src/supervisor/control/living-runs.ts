@@ -1,7 +1,7 @@
 /**
  * The list of the runs of `start` that are alive, in the user's state folder, where no cleaner looks. A run needs up to
  * a second to replace a deleted socket, or to follow its renamed folder. Meanwhile a test would miss the run, and a
- * command in a new checkout at the old path would reach it. The list tells commands to wait.
+ * command in a new checkout at the old path would reach the run. The list tells commands to wait.
  */
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -16,10 +16,10 @@ import { keepFile, namesIn, readIfThere, removeIfThere } from '../small-files.ts
 import { noteBeside, type Origin, parseOrigin } from './origin.ts';
 import { searchedFolders } from './path.ts';
 
-/** A run looks at its files once a second, and a busy machine may delay that. */
+/** A run looks at its files once a second, and a busy machine may delay the check. */
 const renewalTimeoutMs = 5_000;
 
-/** Tells this process from a later one with the same id. Looked up once, because macOS runs `ps` for that. */
+/** Tells this process from a later process with the same id. Looked up once, because macOS runs `ps` for the start time. */
 let ownStart: string | undefined;
 
 /** Lists this process, whose working folder is `cwd`. Call this regularly, after `noteOrigin`. Never throws. */

@@ -1,6 +1,6 @@
 /**
- * Remembers from which folder a run was started, in a note beside its socket, so that commands there find the run whatever it runs. The note
- * outlives the run, as its log history does.
+ * Remembers from which folder a run was started, in a note beside its socket, so that commands there find the run whatever its source is. The note
+ * outlives the run, as the run's log history does.
  */
 import { existsSync, symlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -18,7 +18,7 @@ import {
   withPath,
 } from './path.ts';
 
-/** A run that was started from a folder. The run may have ended, and another process may run its source since. */
+/** A run that was started from a folder. The run may have ended, and another process may run the same source since. */
 export interface Origin {
   readonly source: Source;
   readonly pid: number;
@@ -48,7 +48,7 @@ export function noteOrigin({ source, folders, socket }: Omit<Origin, 'pid'>): vo
 
 /**
  * Releases up to 0.10.0 compute the socket from the `file` of a note, and follow every link. Their tests would miss
- * the run of a linked Procfile, and could stop it. So its note names a file that does not exist, and the socket of
+ * the run of a linked Procfile, and could stop that run. So the run's note names a file that does not exist, and the socket of
  * that file is a link to the real socket.
  */
 function aliasOf(source: Source): Source {
@@ -111,7 +111,7 @@ function isOf(origin: Origin, source: Source): boolean {
   return sourceText(origin.source) === sourceText(source);
 }
 
-/** Returns the XDG_STATE_HOME of the source's last run, if that run had the variable. Its log history is there. */
+/** Returns the XDG_STATE_HOME of the source's last run, if that run had the variable. The run's log history is there. */
 export function stateHomeOf(source: Source): string | undefined {
   return notedText(source, 'stateHome');
 }

@@ -18,10 +18,10 @@ export type Source =
   /** goreman's `-p`, a number that tells supervisors apart. */
   | { readonly type: 'number'; readonly number: number };
 
-/** Leaves room for the name of a socket. Its whole path can have 107 bytes on Linux and 103 on macOS. */
+/** Leaves room for the name of a socket. The socket's whole path can have 107 bytes on Linux and 103 on macOS. */
 const folderBytesMax = 80;
 
-/** Returns the folder, and creates it if it is missing. No other user may look into it. The error says what is wrong with it. */
+/** Returns the folder, and creates it if it is missing. No other user may look into the folder. The error says what is wrong with the folder. */
 export function controlFolder(): Result<string, string> {
   const shared = tmpdir().length <= folderBytesMax - 20 ? tmpdir() : '/tmp';
   return runtimeFolder() ?? makePrivateFolder(join(shared, `clusterctl-${process.getuid?.() ?? 0}`));
@@ -49,8 +49,8 @@ export function makePrivateFolder(folder: string): Result<string, string> {
 }
 
 /**
- * Returns the folders in which a command looks for a run, its own first. MCP clients and cron pass on neither XDG_RUNTIME_DIR nor TMPDIR, so
- * a command without the first also looks in those that runs have published.
+ * Returns the folders in which a command looks for a run, the command's own folder first. MCP clients and cron pass on neither XDG_RUNTIME_DIR nor TMPDIR, so
+ * a command without XDG_RUNTIME_DIR also looks in the folders that runs have published.
  */
 export function searchedFolders(): string[] {
   const own = controlFolder();
@@ -117,7 +117,7 @@ export function procfileIdentity(file: string): string {
   return dirname(target) === folder ? target : join(folder, basename(path));
 }
 
-/** Returns the source with the links in its path resolved, so that its key stays the same if a link is deleted. */
+/** Returns the source with the links in its path resolved, so that the source's key stays the same if a link is deleted. */
 export function resolvedSource(source: Source): Source {
   return withPath(source, () => sourceText(source));
 }
@@ -139,7 +139,7 @@ function keyOf(source: Source): string {
   return `${source.type}:${sourceText(source)}`;
 }
 
-/** Returns the absolute path without links, in the case in which it was typed. The path need not exist. */
+/** Returns the absolute path without links, in the case in which the path was typed. The path need not exist. */
 export function realPath(path: string): string {
   const absolute = resolve(path);
   const parent = dirname(absolute);

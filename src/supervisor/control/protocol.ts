@@ -63,7 +63,7 @@ export interface ControlRequest extends StartingRequest {
 
 /** An unexpected result of a request that was carried out. */
 export interface ControlWarning {
-  /** `exited`: a process without a ready check exited with code 0, so it may be a task. */
+  /** `exited`: a process without a ready check exited with code 0, so the process may be a task. */
   readonly code:
     | 'stale-settings'
     | 'stale-pipe'
@@ -79,7 +79,7 @@ export interface ControlWarning {
   readonly output?: string;
 }
 
-/** An expected result of a request that its user wants to know. */
+/** An expected result of a request that the request's user wants to know. */
 export interface ControlNote {
   readonly code: 'changed-variables';
   readonly message: string;
@@ -88,12 +88,12 @@ export interface ControlNote {
 /** The sources of the variables of a run. Paths are absolute, and null means the default. */
 export interface RunEnvironment {
   readonly cwd: string;
-  /** What the supervisor inherited from the shell that started it. */
+  /** What the supervisor inherited from the shell that started the supervisor. */
   readonly variables: EnvironmentVariables;
   readonly procfile: string | null;
   /** False if the run reads no settings file. */
   readonly config: string | false | null;
-  /** In the order in which `envRules` read them. */
+  /** In the order in which `envRules` read the files. */
   readonly envFiles: readonly string[] | null;
   readonly envRules: EnvRules;
   /** What `--env` and `--env-rules` have said, or null where the settings decide. Absent in 0.10.0 and earlier. */
@@ -103,16 +103,16 @@ export interface RunEnvironment {
   readonly pipes?: Readonly<Record<string, string>>;
 }
 
-/** What a process of `start` uses, and a test beside it must leave alone. Commands may hold secrets, so they are digests. */
+/** What a process of `start` uses, and a test beside `start` must leave alone. Commands may hold secrets, so commands appear as digests. */
 export interface Holdings {
   readonly name: string;
   readonly entry: string;
-  /** Its working folder, without links. */
+  /** The process's working folder, without links. */
   readonly cwd: string;
   readonly commandDigest: string;
-  /** The digest of its working folder and its expanded `stop` command. Null if it has none, or is down. */
+  /** The digest of the process's working folder and expanded `stop` command. Null if the process has no `stop` command, or is down. */
   readonly stopDigest: string | null;
-  /** The ids of the containers that its clients have started. */
+  /** The ids of the containers that the process's clients have started. */
   readonly containers: readonly string[];
   /** The ports that those containers publish. */
   readonly published: readonly number[];
@@ -120,14 +120,14 @@ export interface Holdings {
 
 /** Injects, heals or lists faults. */
 export type FaultRequest =
-  /** `fault` is a `FaultCommand`, validated by its handler. `words` is the fallback for supervisors without `fault`. */
+  /** `fault` is a `FaultCommand`, validated by the request's handler. `words` is the fallback for supervisors without `fault`. */
   | { readonly command: 'fault'; readonly fault: object; readonly words?: readonly string[] }
   /** The arguments of `clusterctl fault`. */
   | { readonly command: 'fault'; readonly fault?: never; readonly words: readonly string[] };
 
 /** The result of a fault request. */
 export interface FaultReply {
-  /** Why the injected fault may have tested nothing, or the wrong process. It makes a scenario inconclusive. */
+  /** Why the injected fault may have tested nothing, or the wrong process. A doubt makes a scenario inconclusive. */
   readonly doubt?: string | undefined;
   /** The traffic that a fault on links may miss. `text` includes these clauses. */
   readonly gaps?: readonly string[];
@@ -139,7 +139,7 @@ export interface FaultReply {
   readonly isUndeposed?: true | undefined;
   /** After `elect`: what was observed of the election. `text` includes this clause. */
   readonly election?: string;
-  /** Why the injected fault has shown no effect, if that is known. */
+  /** Why the injected fault has shown no effect, if the reason is known. */
   readonly hint?: string;
   /** Warnings, one on each line: that real etcd recovers more slowly, or that `--env` cannot reach its process. */
   readonly note?: string;
@@ -174,7 +174,7 @@ export type ObserveRequest =
  */
 export interface TerminalRequest extends TerminalSize {
   readonly command: 'terminal';
-  /** The name of an instance, or of an entry that has only one. */
+  /** The name of an instance, or of an entry that has only one instance. */
   readonly name: string;
 }
 
@@ -195,7 +195,7 @@ interface DashboardRequest {
 export interface DashboardSetup {
   readonly source: Source;
   readonly config: DashboardConfig;
-  /** The prefix of the keys that a load may write. Null if it may write none. */
+  /** The prefix of the keys that a load may write. Null if a load may write no keys. */
   readonly writePrefix: string | null;
 }
 
@@ -211,7 +211,7 @@ export type DashboardInput =
   /** Chooses the process whose screen is sent, or none, and whether observations include Raft logs. */
   | { readonly type: 'watch'; readonly name: string | null; readonly raftLogs?: boolean };
 
-/** Lets a process that calls `etcd` find another one from its next start on. */
+/** Lets a process that calls `etcd` find another etcd from its next start on. */
 export interface EtcdRequest {
   readonly command: 'choose-etcd';
   readonly name: string;
@@ -239,7 +239,7 @@ interface EmptyingRequest {
   readonly timeoutMs: number;
 }
 
-/** `clusterctl wait` has succeeded after this time. A test then judges whether its fault was still active. */
+/** `clusterctl wait` has succeeded after this time. A test then judges whether the test's fault was still active. */
 export interface WaitedRequest {
   readonly command: 'waited';
   readonly waitedMs: number;
@@ -254,7 +254,7 @@ export interface WaitedRequest {
 /** A command that a test has started adds a warning to the list of that test. */
 interface WarnRequest {
   readonly command: 'warn';
-  /** A `QualifierCode`, validated by its handler. */
+  /** A `QualifierCode`, validated by the request's handler. */
   readonly code: string;
   readonly text: string;
 }
@@ -333,7 +333,7 @@ export interface FolderMove {
   readonly to: string;
 }
 
-/** `done`: the process was a task, because it exited with code 0 and has no ready check that it could have missed. */
+/** `done`: the process was a task, because the process exited with code 0 and has no ready check that it could have missed. */
 export type Outcome = 'done' | 'failed';
 
 export interface ProcessStatus {
@@ -341,7 +341,7 @@ export interface ProcessStatus {
   readonly entry: string;
   /** `waiting`: for others to be ready, or for the delay before a restart. */
   readonly state: 'waiting' | 'running' | 'stopping' | 'stopped';
-  /** True if the process is running and has passed its ready check, if any. For a task, true once it has finished. */
+  /** True if the process is running and has passed its ready check, if any. For a task, true once the task has finished. */
   readonly ready: boolean;
   /** True if a fault has suspended the process (SIGSTOP). */
   readonly paused: boolean;
@@ -349,15 +349,15 @@ export interface ProcessStatus {
   readonly tty: boolean;
   readonly pid: number | null;
   readonly port: number | null;
-  /** As in `ProcessFacts`. Only the reply to `ports` has it. */
+  /** As in `ProcessFacts`. Only the reply to `ports` has this field. */
   readonly listening?: readonly Address[] | undefined;
-  /** Its named ports. Absent if it has none. */
+  /** The process's named ports. Absent if there are none. */
   readonly ports?: Readonly<Record<string, number>>;
-  /** Where clients reach it, if it is an etcd. */
+  /** Where clients reach the process, if it is an etcd. */
   readonly clientUrl: string | null;
-  /** The same address, with the certificate files that the supervisor uses for it. */
+  /** The same address, with the certificate files that the supervisor uses for that address. */
   readonly endpoint: MemberEndpoint | null;
-  /** Its name in its cluster, such as `infra1`, if it is an etcd that is given one. */
+  /** The process's name in its cluster, such as `infra1`, if the process is an etcd that is given a name. */
   readonly etcdName?: string;
   /** When the process last started, if it ever did. */
   readonly startedAt: string | null;
@@ -368,7 +368,7 @@ export interface ProcessStatus {
   readonly exit: Exit | null;
   /** The meaning of an unrequested exit. Null if the process is alive, was stopped, or will restart. */
   readonly outcome: Outcome | null;
-  /** Set if the process has `autostart: false`, and nobody has started it yet. */
+  /** Set if the process has `autostart: false`, and nobody has started the process yet. */
   readonly dormant?: true;
 }
 
@@ -384,7 +384,7 @@ const size = { columns: cells, rows: cells };
 
 type ParsedRequest = { readonly ok: true; readonly value: AnyRequest } | ControlFailure;
 
-/** Parses one line. The error goes back to the sender. Its texts are part of the protocol. */
+/** Parses one line. The error goes back to the sender. The error texts are part of the protocol. */
 export function parseRequest(line: string): ParsedRequest {
   const value = parseObject(line);
   if (value === null) return err('a request is one line of JSON');

@@ -1,4 +1,4 @@
-/** Listens for the remote control of a supervisor on a private socket, and on a loopback port if that is asked for. */
+/** Listens for the remote control of a supervisor on a private socket, and on a loopback port if a port is asked for. */
 import { chmodSync, statSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { removeIfThere } from '../small-files.ts';
@@ -6,11 +6,11 @@ import { askSupervisor } from './client.ts';
 import { ControlConnection, closeGraceMs, type Handler } from './connection.ts';
 import type { RunStatus } from './protocol.ts';
 
-/** The most connections with at least one valid request. Further ones are refused. */
+/** The most connections with at least one valid request. Further connections are refused. */
 const servedMax = 64;
 /**
  * The most connections without a valid request so far. When there are more, the oldest is closed, so that silent connections do not keep
- * others out. Until then they may stay silent, because some programs connect early and ask late.
+ * other clients out. Until then connections may stay silent, because some programs connect early and ask late.
  */
 const strangersMax = 256;
 
@@ -23,7 +23,7 @@ export class ControlServer {
   readonly #server: Server;
   /** The path of the socket. Null over TCP. */
   readonly #path: string | null;
-  /** Tells the file of the socket from one that another supervisor has put in its place. */
+  /** Tells the file of the socket from a file that another supervisor has put in its place. */
   #file: string | null = null;
   /** The token that clients over TCP must know. Null on the private socket. */
   readonly #token: string | null;
@@ -40,7 +40,7 @@ export class ControlServer {
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#serve(socket));
   }
 
-  /** Listens at `path`, and replaces a socket that nobody answers at any more. Rejects if it cannot. */
+  /** Listens at `path`, and replaces a socket that nobody answers at any more. Rejects if listening fails. */
   static async listen(path: string, handler: Handler): Promise<Listening> {
     const other = await askSupervisor(path, { command: 'status', names: [] });
     if (other?.ok === true) return { type: 'taken', by: other.status };
@@ -56,7 +56,7 @@ export class ControlServer {
     return { type: 'listening', server };
   }
 
-  /** Listens on a loopback address for requests that have the token. Port 0 stands for any free port. Rejects if it cannot. */
+  /** Listens on a loopback address for requests that have the token. Port 0 stands for any free port. Rejects if listening fails. */
   static async listenTcp(host: string, port: number, token: string, handler: Handler): Promise<ControlServer> {
     const server = new ControlServer(null, token, handler);
     await new Promise<void>((resolve, reject) => {
@@ -67,7 +67,7 @@ export class ControlServer {
     return server;
   }
 
-  /** True while its socket is at its path. */
+  /** True while the server's socket is at its path. */
   get isReachable(): boolean {
     return this.#path !== null && this.#file !== null && fileAt(this.#path) === this.#file;
   }
@@ -78,14 +78,14 @@ export class ControlServer {
     return typeof address === 'object' && address !== null ? address.port : 0;
   }
 
-  /** Removes the socket, and keeps serving the connections that are open. Resolves when the last of them has closed. */
+  /** Removes the socket, and keeps serving the connections that are open. Resolves when the last connection has closed. */
   stopListening(): Promise<void> {
     if (this.#closed === null && this.#path !== null) removeIfThere(this.#path);
     this.#closed ??= new Promise((resolve) => this.#server.close(() => resolve()));
     return this.#closed;
   }
 
-  /** Takes no more requests. Resolves when the responses to those under way have been read. */
+  /** Takes no more requests. Resolves when the responses to the requests in flight have been read. */
   async close(): Promise<void> {
     const closed = this.stopListening();
     const connections = [...this.#served, ...this.#strangers];

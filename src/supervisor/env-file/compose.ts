@@ -1,6 +1,6 @@
 /**
  * Parses an env file as Docker Compose reads its `--env-file`. docs/spec/env-files.md has the rules, and
- * test/interop/compose-env.test.ts compares them with the real Compose. Pure.
+ * test/interop/compose-env.test.ts compares the rules with the real Compose. Pure.
  */
 import { closingQuote, EnvFileDraft, lineEnd, notAnAssignment, unterminated } from './draft.ts';
 import { Interpolation, type Lookup } from './interpolation.ts';

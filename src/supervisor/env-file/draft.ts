@@ -3,14 +3,14 @@ import type { Problem, Severity } from '../../base/files/problem.ts';
 import { characters } from '../procfile/lex.ts';
 import type { Assignment, Defect, EnvFile } from './model.ts';
 
-/** Maximum total length of a file's values. Files are shorter, so only references between values reach it. */
+/** Maximum total length of a file's values. Files are shorter, so only references between values reach the limit. */
 export const valuesLengthMax = 4 * 1024 * 1024;
 /** Keeps a long chain of references from taking quadratic time. */
 const sourcesMax = 100;
 /** Warnings truncate names to this length, because the text after a `$` may be part of a secret. */
 export const nameShownMax = 40;
 
-/** Positions are offsets in the text. They must not decrease between calls, so that lines are counted once. */
+/** Positions are offsets in the text. Positions must not decrease between calls, so that lines are counted once. */
 export class EnvFileDraft {
   readonly #file: string;
   readonly #text: string;

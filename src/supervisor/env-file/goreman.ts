@@ -36,7 +36,7 @@ export class GoremanParser {
   /** The variables that the current value refers to. */
   #sources = new Set<string>();
 
-  /** `around` has the variables that count besides those of the file. Null if none do. */
+  /** `around` has the variables that count besides the variables of the file. Null if none do. */
   constructor(file: string, text: string, around: EnvironmentVariables | null, isDeferred: IsDeferred) {
     this.#isDeferred = isDeferred;
     this.#around = around;
@@ -80,7 +80,7 @@ export class GoremanParser {
     this.#draft.add(start, { ...added, ...(literal && { literal }) }, this.#sources);
   }
 
-  /** Call this after the expansion of the text. A `$name` counts only if the file has set it: `pa$word` is no reference. */
+  /** Call this after the expansion of the text. A `$name` counts only if the file has set the variable: `pa$word` is no reference. */
   #literalOf(text: string): Assignment['literal'] {
     const isSet = ([, name = '']: RegExpMatchArray) => this.#literals.has(name);
     return (
@@ -99,7 +99,7 @@ export class GoremanParser {
     this.#vanished = null;
   }
 
-  /** Reads a value, and moves to its last line. Reports an invalid value, and returns null. */
+  /** Reads a value, and moves to the value's last line. Reports an invalid value, and returns null. */
   #value(key: string): Written | null {
     const raw = this.#restOfLine();
     const text = raw.trimStart();

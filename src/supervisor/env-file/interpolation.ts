@@ -100,7 +100,7 @@ export class Interpolation {
     return ok('');
   }
 
-  /** Each process decides for itself. A run warns of a required variable that it cannot fill in. */
+  /** Each process decides for itself. A run warns of a required variable that the run cannot fill in. */
   #deferred({ name, operator, word }: Reference, depth: number): Result<string, Defect> {
     if (operator === '' || operator.endsWith('?')) return ok(mentionOf(name));
     const other = this.#template(word, depth + 1);
@@ -115,7 +115,7 @@ export class Interpolation {
     return { code: 'interpolation', message: `the value of ${this.#key} ${problem}`, hint };
   }
 
-  /** The word is the file's own error message. It is shown as it is written, because its variables may be secrets. */
+  /** The word is the file's own error message. The message is shown as written, because its variables may be secrets. */
   #required({ name, word }: Reference): Defect {
     const message = `${this.#key} requires ${name}, which has no value${word === '' ? '' : `: ${word}`}`;
     return { code: 'required', message, hint: `set ${name} in the environment, or earlier in the env files` };
@@ -136,7 +136,7 @@ function nextToken(text: string, position: number): RegExpExecArray | null {
 }
 
 /**
- * Returns the position of the brace that ends the word at `start`, or -1 if its line has none. Braces nest, but as in
+ * Returns the position of the brace that ends the word at `start`, or -1 if the word's line has no such brace. Braces nest, but as in
  * Compose, the character right after a `{` does not count. If the braces do not balance, the last brace of the line ends
  * the word: the default in `${A:-{}}` is `{}`.
  */

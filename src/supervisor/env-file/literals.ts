@@ -34,7 +34,7 @@ export function expandedByCompose({ assignments }: EnvFile, underCompose: EnvFil
   );
 }
 
-/** Returns the one warning about a file's literal texts, if it has any. `isUsed` is false for an assignment that is overridden. */
+/** Returns the one warning about a file's literal texts, if the file has any. `isUsed` is false for an assignment that is overridden. */
 export function literalWarnings(
   parsed: EnvFile,
   underCompose: EnvFile,

@@ -1,4 +1,4 @@
-/** What the parsers of env files take and return, whichever rules they follow. Pure. */
+/** What the parsers of env files take and return, whichever rules the parsers follow. Pure. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
 import { findUndecoded } from '../../base/decode-text.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
@@ -12,7 +12,10 @@ export interface Assignment {
   readonly template?: string;
   /** The variables whose values are part of this value, also indirectly. Absent if there are none. */
   readonly builtFrom?: readonly string[];
-  /** Present if the value keeps such a text, although no single quotes and no backslash ask for that. A value that refers to such a value has the text too. */
+  /**
+   * Present if the value keeps such a text, although no single quotes and no backslash ask for a literal text. A value
+   * that refers to such a value has the text too.
+   */
   readonly literal?: '${…}' | '$(…)' | '$name';
   readonly line: number;
 }
@@ -24,16 +27,16 @@ export interface EnvFile {
   readonly problems: readonly Problem[];
 }
 
-/** Whether the variable `name` is filled in later, if the value of `key` mentions it and the file has not set it. */
+/** Whether the variable `name` is filled in later, if the value of `key` mentions the variable and the file has not set the variable. */
 export type IsDeferred = (name: string, key: string) => boolean;
 
-/** The variables outside a file. The rules decide which of them the file's values can refer to. */
+/** The variables outside a file. The rules decide which of these variables the file's values can refer to. */
 export interface Surroundings {
   /** What the variables of the file are added to. */
   readonly environment: EnvironmentVariables;
   /** The files that have been read before this file. */
   readonly earlier: readonly EnvFile[];
-  /** For the `envFile` of a process: the variables that the file overrides. Only Compose's rules refer to them. */
+  /** For the `envFile` of a process: the variables that the file overrides. Only Compose's rules refer to these variables. */
   readonly overridden: Templates;
   readonly isDeferred: IsDeferred;
 }
@@ -50,7 +53,7 @@ export function assignment(key: string, template: string, line: number, isDeferr
   return { key, value: textOf(template), ...(isOpen && { template }), line };
 }
 
-/** Returns why an environment cannot hold the value of `key`, or would not hold what was meant. Null if it can. */
+/** Returns why an environment cannot hold the value of `key`, or would not hold what was meant. Null if an environment can hold the value. */
 export function defectOf(key: string, value: string): Defect | null {
   const undecoded = findUndecoded(value);
   if (undecoded !== null) return { code: 'encoding', message: `${key}: ${undecoded.message}`, hint: undecoded.hint };

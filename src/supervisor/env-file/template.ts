@@ -97,7 +97,7 @@ function branchOf({ unset, empty, set }: Choice, value: string | null): string {
   return value === '' ? empty : set;
 }
 
-/** Replaces the mentions and choices of each variable that `find` knows. `owner` is the variable whose value has them. */
+/** Replaces the mentions and choices of each variable that `find` knows. `owner` is the variable whose value has the mentions and choices. */
 function substitute(templates: Templates, find: (name: string, owner: string) => ReturnType<Find>): Templates {
   return Object.fromEntries(
     Object.entries(templates).map(([owner, template]) => [owner, replaced(template, (name) => find(name, owner))]),
@@ -119,7 +119,7 @@ function replaced(template: string, find: Find): string {
   return joinTemplates(parts);
 }
 
-/** Merges two sets of variables. A variable that refers to itself extends the inherited value, if there is one. */
+/** Merges two sets of variables. A variable that refers to itself extends the inherited value, if any. */
 export function mergeTemplates(inherited: Templates, specific: Templates): Templates {
   const before = (name: string) => (Object.hasOwn(inherited, name) ? inherited[name] : mentionOf(name));
   return { ...inherited, ...extended(specific, before) };
@@ -130,7 +130,7 @@ export function extended(env: Templates, before: (name: string) => string | unde
   return substitute(env, (name, owner) => (name === owner ? (before(name) ?? null) : undefined));
 }
 
-/** Returns the templates with those of our variables filled in that have `values`. */
+/** Returns the templates with each of our variables filled in that has a value in `values`. */
 export function withValues(templates: Templates, values: EnvironmentVariables): Templates {
   return substitute(templates, (name) =>
     isOurs(name) && values[name] !== undefined ? protect(values[name]) : undefined,

@@ -1,4 +1,4 @@
-/** Decides which `etcd` the supervised processes find first on their PATH, and describes it. */
+/** Decides which `etcd` the supervised processes find first on their PATH, and describes that etcd. */
 import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
@@ -10,11 +10,14 @@ import { isProgram, startOf } from '../process/direct-command.ts';
 export interface EtcdChoice {
   /** PATH for the supervised processes. */
   readonly path: string;
-  /** Completes the sentence "etcd is …": says which one that is, or that there is none. */
+  /** Completes the sentence "etcd is …": says which etcd is chosen, or that there is none. */
   readonly description: string;
-  /** True if it is the member of this program, perhaps of another build. It offers an admin socket. */
+  /** True if the etcd is the member of this program, perhaps of another build. The bundled member offers an admin socket. */
   readonly isBundled: boolean;
-  /** True unless it is clusterctl, or a script, which might run anything. It is then real etcd, or another program to which somebody gave that name. */
+  /**
+   * True unless the etcd is clusterctl, or a script, which might run anything. The etcd is then real etcd, or another
+   * program to which somebody gave that name.
+   */
   readonly isProgram: boolean;
   /** Creates again what a cleaner has deleted. Returns why this etcd cannot start now, or null. The PATH would lead to another etcd then. */
   restore(): string | null;
@@ -27,9 +30,9 @@ const programs = ['etcd', 'etcdctl', 'etcdutl'];
 
 /** The folders of this installation that go on a PATH. */
 export interface BundledFolders {
-  /** Has only `etcd`, so that it hides nothing else. */
+  /** Has only `etcd`, so that the folder hides nothing else. */
   readonly first: string;
-  /** Has `etcdctl` and `etcdutl` too, for users who have not installed them. */
+  /** Has `etcdctl` and `etcdutl` too, for users who have not installed these tools. */
   readonly last: string;
 }
 
@@ -76,7 +79,7 @@ export function chooseEtcd(
   return givenEtcd(resolve(cwd, choice), join(bundled.first, 'etcd'), (folder) => pathOf(folder, path, bundled.last));
 }
 
-/** Links the chosen programs into a private folder, so that nothing else from the user's folder comes before their PATH. */
+/** Links the chosen programs into a private folder, so that nothing else from the user's folder comes before the user's PATH. */
 function givenEtcd(target: string, own: string, pathWith: (folder: string) => string): Result<EtcdChoice, string> {
   if (!existsSync(target))
     return err(`there is no etcd at ${target} (give bundled, system, or a binary or its folder)`);
@@ -121,7 +124,7 @@ export function findOnPath(name: string, path: string): string | null {
   return folder === undefined ? null : join(folder, name);
 }
 
-/** Whether both files are scripts with the same text. The one that starts the bundled member is the same in all builds. */
+/** Whether both files are scripts with the same text. The script that starts the bundled member is the same in all builds. */
 function isSameScript(file: string, other: string): boolean {
   if (isBinary(file) || !existsSync(other) || statSync(file).size !== statSync(other).size) return false;
   return readFileSync(file).equals(readFileSync(other));
@@ -132,7 +135,7 @@ function isSingleExecutable(file: string): boolean {
   return basename(realpathSync(file)) === 'clusterctl';
 }
 
-/** Whether the kernel runs the file itself, not an interpreter named in its first line. Also false if it cannot be read, or is clusterctl. */
+/** Whether the kernel runs the file itself, not an interpreter named in its first line. Also false if the file cannot be read, or is clusterctl. */
 function isBinary(file: string): boolean {
   if (isSingleExecutable(file)) return false;
   const start = startOf(file, 2);

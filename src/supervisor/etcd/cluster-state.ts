@@ -1,5 +1,5 @@
 /**
- * Persists generated clusters: member names and ports in one small file, and member data beside it. Members store each
+ * Persists generated clusters: member names and ports in one small file, and member data beside that file. Members store each
  * other's ports, so the ports must survive a restart.
  */
 
@@ -40,7 +40,7 @@ export function memberDataDir(stateDir: string, memberName: string): string {
 }
 
 /**
- * Loads `cluster` with these members, or creates it with free ports and these links. The ports of the `starting`
+ * Loads `cluster` with these members, or creates the cluster with free ports and these links. The ports of the `starting`
  * members are free. An error includes the remedy.
  */
 export async function loadOrCreateCluster(
@@ -98,7 +98,7 @@ export async function loadOrCreateCluster(
 
 /**
  * Deletes the data of a generated cluster's members, after telling `report` what will be deleted. The next start
- * creates a new cluster with these links at the same ports, unless `first` overrides them. On error, nothing is
+ * creates a new cluster with these links at the same ports, unless `first` overrides the ports. On error, nothing is
  * deleted.
  */
 export async function renewCluster(
@@ -132,7 +132,7 @@ export async function renewCluster(
   return store.save(cluster, { token: newToken(cluster), members: members.value, peers });
 }
 
-/** Gives a member free ports that are not `taken`, and saves them. Resolves to its cluster's member names. */
+/** Gives a member free ports that are not `taken`, and saves the ports. Resolves to the member names of the member's cluster. */
 export async function moveMember(
   store: ClusterStore,
   name: string,
@@ -165,7 +165,7 @@ export async function moveMember(
   return written.ok ? ok(members.map((member) => member.name)) : written;
 }
 
-/** Adds a member to a saved cluster, marked as not yet joined. Resolves to its peer URL. */
+/** Adds a member to a saved cluster, marked as not yet joined. Resolves to the member's peer URL. */
 export async function withNewMember(
   store: ClusterStore,
   cluster: string,
@@ -180,7 +180,7 @@ export async function withNewMember(
   const old = recordsOf(stateDir, name).find((folder) => existsSync(folder));
   if (old !== undefined) return err(`${old} contains the data of an earlier ${name}: move or delete the folder`);
   const taken = portsOf(known.value);
-  // An earlier port may be free because its member has moved, and the clients of that member must not reach this one.
+  // An earlier port may be free because its member has moved, and the clients of that member must not reach the new member.
   const found =
     portChoice.first === null
       ? await allocate([name], taken, portChoice.start, portsElsewhere(portChoice.known, stateDir))
@@ -194,7 +194,7 @@ export async function withNewMember(
   return written.ok ? ok(peerUrl(grown, member)) : written;
 }
 
-/** Deletes the last member of a cluster and its data. It must have exited, and been removed from the cluster. */
+/** Deletes the last member of a cluster and the member's data. The member must have exited, and been removed from the cluster. */
 export async function dropLastMember(store: ClusterStore, cluster: string): Promise<Result<void, string>> {
   const { stateDir } = store;
   const known = store.read();
@@ -212,7 +212,7 @@ export async function dropLastMember(store: ClusterStore, cluster: string): Prom
   return written;
 }
 
-/** Returns the members with the requested ports. They are unchanged if `first` is null or already matches. */
+/** Returns the members with the requested ports. The members are unchanged if `first` is null or already matches. */
 async function membersAt(
   first: PortOptions['first'],
   members: readonly MemberAddress[],
@@ -221,13 +221,13 @@ async function membersAt(
   if (first === null || firstPort(first, taken) === members[0]?.clientPort) return ok(members);
   const names = members.map(({ name }) => name);
   const moved = await allocateFrom(first, names, taken);
-  // The start that follows claims them again.
+  // The start that follows claims the ports again.
   if (moved.ok) await Promise.all(moved.value.map(({ clientPort }) => releasePort(clientPort)));
   return moved;
 }
 
 /**
- * Whether the first member has this client port, or had it before it moved. Files of 0.8.0 have no
+ * Whether the first member has this client port, or had the port before the member moved. Files of 0.8.0 have no
  * `originalClientPort`, but there a member that has not moved shows where the cluster began.
  */
 function beginsAt(port: number, { members }: GeneratedCluster): boolean {
@@ -251,7 +251,7 @@ function portsOf(clusters: Clusters): ReadonlySet<number> {
   );
 }
 
-/** Returns the folders that a member owns: its data and its self-signed certificates. It owns no sibling of these. */
+/** Returns the folders that a member owns: its data and its self-signed certificates. The member owns no sibling of these folders. */
 function recordsOf(stateDir: string, memberName: string): string[] {
   return ['member', 'fixtures'].map((folder) => join(memberDataDir(stateDir, memberName), folder));
 }
@@ -268,7 +268,7 @@ function newToken(cluster: string): string {
   return `${cluster}-${randomBytes(4).toString('hex')}`;
 }
 
-/** Returns the ports of the clusters in other folders, whether they run or not. */
+/** Returns the ports of the clusters in other folders, whether those clusters run or not. */
 function portsElsewhere(known: string | null, stateDir: string): ReadonlySet<number> {
   const isOwn = (folder: string) => folder === resolve(stateDir);
   const listed = known === null ? [] : listedFolders(known, (folder) => isOwn(folder) || hasClusters(folder));

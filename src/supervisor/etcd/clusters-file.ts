@@ -18,7 +18,7 @@ import { messageOf } from '../../base/thrown.ts';
 import { makeFolder } from '../make-folder.ts';
 import type { GeneratedCluster, PeerLinks } from './members.ts';
 
-/** People can read this file, and can safely delete it together with the folders beside it. */
+/** People can read this file, and can safely delete it together with the folders beside the file. */
 const stateFile = 'clusters.json';
 
 /** The links of a cluster whose record does not name any. */
@@ -61,13 +61,13 @@ export class ClusterStore {
     return this.#own.get(name);
   }
 
-  /** Returns the clusters of the run, and those that other runs have saved in the folder. */
+  /** Returns the clusters of the run, and the clusters that other runs have saved in the folder. */
   read(): Result<Clusters, string> {
     const saved = readClusters(this.stateDir);
     return saved.ok ? ok({ ...saved.value, ...Object.fromEntries(this.#own) }) : saved;
   }
 
-  /** Makes a cluster that was read from the file one of the run. */
+  /** Adds a cluster that was read from the file to the run's own clusters. */
   keep(name: string, cluster: GeneratedCluster): void {
     this.#own.set(name, cluster);
   }
@@ -79,7 +79,7 @@ export class ClusterStore {
     return written;
   }
 
-  /** Writes the file again if it is gone, and if that is possible. */
+  /** Writes the file again if it is gone, and if writing is possible. */
   restore(): void {
     if (this.isFileMissing) writeClusters(this.stateDir, Object.fromEntries(this.#own), this.#makeFolder);
   }
@@ -89,7 +89,7 @@ export function hasClusters(stateDir: string): boolean {
   return existsSync(join(stateDir, stateFile));
 }
 
-/** Returns the clusters of a state folder, by name. There are none if it has no such file. */
+/** Returns the clusters of a state folder, by name. There are none if the folder has no such file. */
 export function readClusters(stateDir: string): Result<Clusters, string> {
   const file = join(stateDir, stateFile);
   let text: string;

@@ -20,12 +20,12 @@ type Key = Exclude<keyof RawSettings, 'restart'> | `restart.${RestartKey}`;
 /** Every format either exports this setting or has its own warning. */
 const kept = () => false;
 
-/** Whether the user has set this, and the target does not get it. */
+/** Whether the user has made this setting, and the target does not get the setting. */
 const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boolean>> = {
   watch: ({ watch }) => Boolean(watch),
   stop: ({ stop }) => stop !== null,
   pidFile: ({ pidFile }) => pidFile !== null,
-  // These only tell faults where to hit.
+  // These settings only tell faults where to hit.
   data: () => false,
   notData: () => false,
   observeContainers: () => false,
@@ -84,7 +84,7 @@ const namesIn: Readonly<
   clusters: ({ clusters }) => clusters.map(({ name }) => name),
 };
 
-/** Returns a warning for each setting that is left out, with the entries that have it. */
+/** Returns a warning for each setting that is left out, with the entries that have the setting. */
 export function lostSettings(
   format: Target['format'],
   config: Config,
@@ -106,7 +106,7 @@ export function lostSettings(
   ];
 }
 
-/** supervisord's `startretries` does not count: it limits only the starts that fail within a second. */
+/** supervisord's `startretries` does not count: that option limits only the starts that fail within a second. */
 function limitsRestarts({ format, unit }: Target): boolean {
   if (format === 'compose') return restartsWhen(unit) !== 'always';
   return format === 'kubernetes' ? unit.finishes : format === 'systemd' || format === 'upstart';

@@ -1,6 +1,6 @@
 /**
  * Reserves a range of ports for each checkout, for `--base-port auto`. Reservations are files in the user's state
- * folder, so a copy of a checkout does not inherit one, and checkouts avoid each other even while they do not run.
+ * folder, so a copy of a checkout does not inherit a reservation, and checkouts avoid each other even while they do not run.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ export interface PortRequest {
   readonly formerKey?: string;
   /** The distance of each needed port from the base port. Not empty. */
   readonly offsets: readonly number[];
-  /** The ports that the settings fix, which the needed ones must avoid. */
+  /** The ports that the settings fix, which the needed ports must avoid. */
   readonly fixedPorts: readonly number[];
 }
 
@@ -32,7 +32,7 @@ interface Reservation {
   readonly procfile: string;
   readonly basePort: number;
   readonly lastPort: number;
-  /** The supervisors that have used it last. They may have exited. */
+  /** The supervisors that have used the reservation last. These supervisors may have exited. */
   readonly pids: readonly number[];
 }
 
@@ -51,7 +51,7 @@ const checkReservation = atLeast<Reservation>({
   pids: anyListOf(integerFrom(1, 2 ** 31 - 1)),
 });
 
-/** Resolves to the base port of a checkout: that of its last start, unless one of its ports is in use. */
+/** Resolves to the base port of a checkout: the base port of the last start, unless one of the checkout's ports is in use. */
 export async function reserveBasePort(
   request: PortRequest,
   folder: string,
@@ -101,7 +101,7 @@ async function lock(folder: string): Promise<Release | null> {
   return (await pollUntil(attempt, { timeoutMs: lockTimeoutMs })).release;
 }
 
-/** Skips invalid files, and removes those of deleted checkouts. */
+/** Skips invalid files, and removes the files of deleted checkouts. */
 function readReservations(folder: string): readonly Reservation[] {
   return namesIn(folder).flatMap((name) => {
     const read = checkReservation(parseObject(readIfThere(join(folder, name))), name);

@@ -1,5 +1,5 @@
 /**
- * Tracks an instance that has a pid file or a stop command. Its command may be only a launcher, which exits with 0 and
+ * Tracks an instance that has a pid file or a stop command. The instance's command may be only a launcher, which exits with 0 and
  * leaves a daemon. The instance then lasts until the process in the pid file exits or, without a pid file, until the
  * stop command exits.
  */
@@ -14,7 +14,7 @@ import { type ProcessGroup, startGroup } from './group.ts';
 import { describeExit, type Exit, type Signal } from './machine.ts';
 import type { ProcessSpec } from './spec.ts';
 
-/** The polling intervals for a running daemon, and for one that is starting or stopping. */
+/** The polling intervals for a running daemon, and for a daemon that is starting or stopping. */
 const pollMs = { steady: 200, changing: 20 };
 /** A daemon that has not written its pid file this long after its launcher has exited counts as failed. */
 const pidFileMs = 10_000;
@@ -32,7 +32,7 @@ export interface DaemonInstance {
 }
 
 export interface DaemonEvents {
-  /** Returns where a path of the spec is now, if its folder has been renamed. */
+  /** Returns where a path of the spec is now, if the path's folder has been renamed. */
   currentPath?(path: string): string;
   onDaemon(pid: number): void;
   /** This group or daemon id no longer belongs to the instance. */
@@ -45,7 +45,7 @@ export interface DaemonEvents {
 export class Daemon {
   readonly #instance: DaemonInstance;
   readonly #events: DaemonEvents;
-  /** Runs the stop command if the supervisor is killed. It has no tag, or the guard would kill it too. */
+  /** Runs the stop command if the supervisor is killed. The shell has no tag, or the guard would kill the shell too. */
   readonly #standby: Shell | null;
   /** How the launcher exited, and when, on the clock of `performance.now`. */
   #launcher: { readonly exit: Exit; readonly atMs: number } | null = null;
@@ -83,7 +83,7 @@ export class Daemon {
     this.#timer = setTimeout(() => this.#look(), pollMs.changing);
   }
 
-  /** True while there is to be a pid file, but it names no living process yet. */
+  /** True while there is to be a pid file, but the file names no living process yet. */
   get lacksPid(): boolean {
     return this.#instance.spec.pidFile !== undefined && this.#pid === null;
   }
@@ -92,7 +92,7 @@ export class Daemon {
     return this.#launcher?.exit.code === 0 && !this.lacksPid;
   }
 
-  /** Runs the stop command. Sends the signal instead if there is none, if it fails, or for SIGKILL. */
+  /** Runs the stop command. Sends the signal instead if there is no stop command, if the command fails, or for SIGKILL. */
   end(signal: Signal): void {
     const { stop = null } = this.#instance.spec;
     this.#told = signal;
@@ -170,7 +170,7 @@ export class Daemon {
     if (pid !== group.id) {
       group.follow(pid);
       this.#events.onDaemon(pid);
-      // It has missed the signal.
+      // The daemon has missed the signal.
       if (this.#told !== null && this.#stop !== 'running' && this.#stop !== 'done') group.stop(this.#told, spec);
     }
     this.#events.onChanged();

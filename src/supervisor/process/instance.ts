@@ -1,4 +1,4 @@
-/** The newest instance of a process: starts its group, signals it, and finds what survives it. */
+/** The newest instance of a process: starts its group, signals the group, and finds the processes that survive the group. */
 import { listed } from '../../base/english.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { plainText } from '../../base/plain-text.ts';
@@ -19,9 +19,9 @@ import { hasDaemon, type ProcessSpec } from './spec.ts';
 export interface ProcessEvents {
   /** Returns why no instance may start now, or null. The start then fails with that reason. */
   startProblem?(spec: ProcessSpec): string | null;
-  /** Returns where a path of the spec is now, if its folder has been renamed. */
+  /** Returns where a path of the spec is now, if the path's folder has been renamed. */
   currentPath?(path: string): string;
-  /** An instance is about to start. Returns the variables that it gets in addition to those of its spec. */
+  /** An instance is about to start. Returns the variables that the instance gets in addition to the variables of its spec. */
   onStarting(): EnvironmentVariables;
   /** The process has started as the leader of this group. `outputs` are as `outputsOf` returns them. */
   onStarted(groupId: number, outputs: readonly string[]): void;
@@ -33,12 +33,12 @@ export interface ProcessEvents {
   onGone(groupId: number): void;
   /**
    * All processes of the instance have exited, and their output has been read. `wanted`: the stop was requested.
-   * `again`: it will restart automatically.
+   * `again`: the process will restart automatically.
    */
   onEnded(exit: Exit, wanted: boolean, again: boolean): void;
-  /** Its state, or whether it is ready, may have changed. */
+  /** The process's state, or whether the process is ready, may have changed. */
   onChanged(): void;
-  /** Decides on each request of a client about a container. Without it, all pass. */
+  /** Decides on each request of a client about a container. Without this callback, all requests pass. */
   readonly onContainerRequest?: RequestScreen;
 }
 
@@ -63,11 +63,11 @@ interface InstanceTools {
 }
 
 export class Instance {
-  /** Null if it could not be started, and before its start. */
+  /** Null if the instance could not be started, and before the start. */
   group: ProcessGroup | null = null;
-  /** Null unless it has a stop command or a pid file. */
+  /** Null unless the instance has a stop command or a pid file. */
   daemon: Daemon | null = null;
-  /** Some of its processes have survived SIGKILL. */
+  /** Some of the instance's processes have survived SIGKILL. */
   isLeftBehind = false;
   readonly grace: GracePeriod;
   readonly #owner: Owner;
@@ -81,12 +81,12 @@ export class Instance {
     this.grace = new GracePeriod(tools.log);
   }
 
-  /** Signals only the program or its daemon, while that runs. */
+  /** Signals only the program or its daemon, while the program or the daemon runs. */
   forward(signal: Signal): void {
     this.#led?.signalFirst(signal);
   }
 
-  /** Returns its environment, or null if it cannot be started. `onGroup` is called before its exit can be noticed. */
+  /** Returns the instance's environment, or null if the instance cannot be started. `onGroup` is called before the instance's exit can be noticed. */
   start(
     variables: EnvironmentVariables,
     streams: Streams,
@@ -141,7 +141,7 @@ export class Instance {
     if (stderr !== null) log.attach(stderr, 'stderr', group.id);
     onGroup(group);
     const onOver = (exit: Exit) => {
-      if (this.#led !== group) return; // it was given up long ago
+      if (this.#led !== group) return; // the group was given up long ago
       this.leaderOver(exit);
       feed({ type: 'exited', exit });
     };
@@ -162,7 +162,7 @@ export class Instance {
     else this.daemon.end(effect.signal);
   }
 
-  /** A client passes the stop signal on to its containers. Those that outlive it are stopped like strays. */
+  /** A client passes the stop signal on to its containers. Containers that outlive the client are stopped like strays. */
   #signalContainers({ signal, target }: SignalEffect): void {
     const { owned } = this.#owner.containers;
     const { graceMs, isGraceChosen = false, stopSignal } = this.#owner.spec;
@@ -213,7 +213,7 @@ export class Instance {
     this.#tools.feed({ type: 'graceElapsed' });
   }
 
-  /** One of them may be the browser that a development server has opened. */
+  /** One of the strays may be the browser that a development server has opened. */
   #noteStrays(pids: readonly number[]): void {
     if (pids.length === 0) return;
     const shown = pids.slice(0, straysNamedMax).map((pid) => `${plainText(nameOf(pid))} (process ${pid})`.trim());

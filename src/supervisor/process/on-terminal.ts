@@ -1,6 +1,6 @@
 /**
- * Runs a command on its own pseudo-terminal, for programs whose colours, buffering or prompts depend on one. Its output
- * is read as from a pipe, and user input goes to its standard input.
+ * Runs a command on its own pseudo-terminal, for programs whose colours, buffering or prompts depend on a terminal. The command's output
+ * is read as from a pipe, and user input goes to the command's standard input.
  */
 import { accessSync, closeSync, constants as files, openSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -33,7 +33,7 @@ const pollMs = 50;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences begin with a control character.
 const queries = /\x1b\[[?>]?\d*(?:[nc]|\$p)/g;
 
-/** Null until it is needed, because it is native code that a platform may lack. */
+/** Null until the library is needed, because the library is native code that a platform may lack. */
 let library: typeof import('@lydell/node-pty') | null = null;
 let emulator: typeof import('./terminal-screen.ts') | null = null;
 
@@ -70,7 +70,7 @@ export async function tryTerminal(): Promise<Result<null, string>> {
   }
 }
 
-/** Starts the command as the leader of a session. Throws an error if that fails. */
+/** Starts the command as the leader of a session. Throws an error if the start fails. */
 export function startOnTerminal(
   program: Program,
   env: ProcessSpec['env'],
@@ -105,7 +105,7 @@ export class TerminalLeader implements GroupLeader {
   readonly #pty: IPty;
   readonly #screen: TerminalScreen;
   #hasEnded = false;
-  /** The end of its output. Each character is a byte. */
+  /** The end of the terminal's output. Each character is a byte. */
   #shown = '';
   readonly #viewers = new Set<TerminalViewer>();
 
@@ -129,7 +129,7 @@ export class TerminalLeader implements GroupLeader {
 
   /** Types text, in which a return is the Enter key. Returns false if the process has exited. */
   type(text: string): boolean {
-    // The library closes the descriptor before it reports the exit.
+    // The library closes the descriptor before reporting the exit.
     if (this.#hasEnded || !isAlive(this.pid)) return false;
     // The library would write a string in the encoding of the output.
     this.#pty.write(Buffer.from(text));
@@ -157,10 +157,10 @@ export class TerminalLeader implements GroupLeader {
     for (const viewer of this.#viewers) viewer.onOutput(Buffer.from(chunk, 'latin1'));
   }
 
-  /** Changes the size of the terminal, and tells the process with SIGWINCH if that makes a difference. */
+  /** Changes the size of the terminal, and tells the process with SIGWINCH if the size differs. */
   resize({ columns, rows }: TerminalSize): void {
     if (this.#hasEnded || (this.#pty.cols === columns && this.#pty.rows === rows)) return;
-    // The library closes the descriptor shortly before it reports the exit.
+    // The library closes the descriptor shortly before reporting the exit.
     tryOr(() => this.#pty.resize(columns, rows), undefined);
     this.#screen.resize({ columns, rows });
   }
@@ -208,7 +208,7 @@ export class TerminalLeader implements GroupLeader {
  * output. As a result, an exit is reported 200 ms late, when the library times out.
  */
 function keptOpen(pty: IPty): number | null {
-  // The declarations leave it out.
+  // The declarations leave `ptsName` out.
   const path = 'ptsName' in pty ? pty.ptsName : null;
   return typeof path === 'string' ? openSync(path, files.O_RDWR | files.O_NOCTTY) : null;
 }

@@ -22,12 +22,12 @@ export function shimShell(): string {
 }
 
 /**
- * Returns shell commands that remove all shims of the running program from the PATH, so that its name means the real program.
+ * Returns shell commands that remove all shims of the running program from the PATH, so that the program's name means the real program.
  *
- * A caller may find the shim on its own PATH, and pass on another or none, as Go's os/exec does when `Env` is set. It
+ * A caller may find the shim on its own PATH, and pass on another PATH or none, as Go's os/exec does when `Env` is set. The caller
  * means the program that the shim has hidden, so the folder of `found` then comes first.
  *
- * Variables have a prefix, because one that the user has exported would reach the program with the script's value.
+ * Variables have a prefix, because a variable that the user has exported would reach the program with the script's value.
  */
 export function leaveShimFolder(found: string): string {
   return `_clusterctl_rest=$PATH: _clusterctl_found=${shellWord(dirname(resolve(found)))}: PATH=
@@ -40,8 +40,8 @@ PATH=$_clusterctl_found\${PATH%:}`;
 }
 
 /**
- * Returns the folder with these shims, and writes those that are missing. All runs of the user share the folder, so none
- * removes it. Null if no temporary folder is writable, safe from other users, and allows programs to run.
+ * Returns the folder with these shims, and writes the shims that are missing. All runs of the user share the folder, so no run
+ * removes the folder. Null if no temporary folder is writable, safe from other users, and allows programs to run.
  */
 export function installShims(scripts: Scripts): string | null {
   const install = (parent: string): string | null => {
@@ -53,7 +53,7 @@ export function installShims(scripts: Scripts): string | null {
   return install('/tmp') ?? install(resolve(tmpdir()));
 }
 
-/** Writes the shims again that a cleaner has deleted, or soon would. Without them, processes would call the programs unobserved. */
+/** Writes the shims again that a cleaner has deleted, or soon would. Without the shims, processes would call the programs unobserved. */
 export function renewShims(): void {
   for (const { parent, scripts } of installed.values()) tryOr(() => installIn(parent, scripts), null);
 }
@@ -63,7 +63,7 @@ export function withShims(folder: string, path: string): string {
   return path === '' ? folder : `${folder}${delimiter}${path}`;
 }
 
-/** Returns the PATH without the shims of any run, such as a test around this one. */
+/** Returns the PATH without the shims of any run, such as a test around this run. */
 export function withoutShims(path: string): string {
   return path
     .split(delimiter)

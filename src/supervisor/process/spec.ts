@@ -14,22 +14,22 @@ import type { RestartPolicy } from './restart-policy.ts';
 /** Everything that is needed to run and supervise a process. */
 export interface ProcessSpec extends CopiedSettings {
   readonly name: string;
-  /** Its row in the inventory of the run. */
+  /** The process's row in the inventory of the run. */
   readonly participant: Participant;
   /** The command line for `/bin/sh -c`. */
   readonly command: string;
-  /** The program and arguments that start the command: see launcher.ts. Absent if it is spawned directly. */
+  /** The program and arguments that start the command: see launcher.ts. Absent if the command is spawned directly. */
   readonly launcher?: readonly string[];
   /** A program with its first arguments that executes the command in its own place, below the launcher. */
   readonly wrapper?: readonly string[];
-  /** The hint after a failed first start: how the wrapper may have caused the failure, and how to run without it. */
+  /** The hint after a failed first start: how the wrapper may have caused the failure, and how to run without the wrapper. */
   readonly wrapperHint?: string;
   /** The folder that disk faults hit. */
   readonly data?: DataFolder;
-  /** Runs the command as an object of this process. Absent if it gets a process of its own. */
+  /** Runs the command as an object of this process. Absent if the command gets a process of its own. */
   readonly inProcess?: StartInProcess;
   readonly cwd: string;
-  /** The whole environment. The tag of the instance is added to it. */
+  /** The whole environment. The tag of the instance is added to this environment. */
   readonly env: EnvironmentVariables;
   readonly graceMs: number;
   /** Present if a setting or a flag has chosen `graceMs`. */
@@ -38,39 +38,39 @@ export interface ProcessSpec extends CopiedSettings {
   readonly hasOwnGrace?: true;
   /** The entry of the Procfile that this is an instance of. */
   readonly entry: string;
-  /** Its PORT, if it has one. */
+  /** The process's PORT, if any. */
   readonly port: number | null;
-  /** Its PORT comes from its setting `port`, so its server is expected there. */
+  /** The PORT comes from the setting `port`, so the process's server is expected there. */
   readonly isPortDeclared?: true;
-  /** Its further ports, keyed by their names. Absent if it has none. */
+  /** The process's further ports, keyed by their names. Absent if there are none. */
   readonly ports?: Readonly<Record<string, number>>;
-  /** How clients reach it, if it is an etcd. */
+  /** How clients reach the process, if it is an etcd. */
   readonly endpoint: MemberEndpoint | null;
-  /** Its name in its cluster, if it is an etcd that is given one. */
+  /** The process's name in its cluster, if the process is an etcd that is given a name. */
   readonly etcdName?: string;
-  /** Present if it is a member of a cluster that `clusterctl.yaml` declares. */
+  /** Present if the process is a member of a cluster that `clusterctl.yaml` declares. */
   readonly membership?: Membership;
-  /** Where its admin socket is, if it is an etcd that offers one (etcd/admin-protocol.ts). */
+  /** Where the admin socket is, if the process is an etcd that offers such a socket (etcd/admin-protocol.ts). */
   readonly adminSocket: string | null;
-  /** Null unless it is a member of a generated cluster. */
+  /** Null unless the process is a member of a generated cluster. */
   readonly generated: { readonly dataDir: string; readonly peerUrl: string } | null;
-  /** Lines to log when it starts. */
+  /** Lines to log when the process starts. */
   readonly greeting: readonly string[];
   readonly ready: ReadyCheck;
-  /** Present if it is not ready while its client is still starting a container, whatever its check says. */
+  /** Present if the process is not ready while its client is still starting a container, whatever the ready check says. */
   readonly awaitsContainer?: true;
-  /** Whether clients that stop or remove containers are observed too, also those of its stop command. Set in tests. */
+  /** Whether clients that stop or remove containers are observed too, also the clients of the process's stop command. Set in tests. */
   readonly screensStops?: true;
-  /** Variables that have other values for its ready check. */
+  /** Variables that have other values for the process's ready check. */
   readonly readyEnv?: EnvironmentVariables;
-  /** The names of the processes that must be ready before it starts. */
+  /** The names of the processes that must be ready before this process starts. */
   readonly dependsOn: readonly string[];
   readonly restart: RestartPolicy;
-  /** Whether it runs on a pseudo-terminal of its own. */
+  /** Whether the process runs on a pseudo-terminal of its own. */
   readonly tty: boolean;
-  /** The stop signal that the user has chosen. Null means that of servers.ts, or else the run's. */
+  /** The stop signal that the user has chosen. Null means the signal from servers.ts, or else the run's signal. */
   readonly stopSignal: Signal | null;
-  /** The files whose changes restart it, if any. */
+  /** The files whose changes restart the process, if any. */
   readonly watch?: WatchSettings;
   /** The process starts only on request, or as a dependency of a requested process. */
   readonly isManual?: boolean;

@@ -1,5 +1,5 @@
 /**
- * Mirrors the files below a folder that a `watch` setting means, and reports their changes. It watches folders and never
+ * Mirrors the files below a folder that a `watch` setting means, and reports their changes. The tree watches folders and never
  * single files, so an atomic save is seen like any other. An event only says where to look: a change is a difference
  * from the mirror. Libraries take four to fifteen times the CPU of a plain walk for their first scan.
  */
@@ -13,7 +13,7 @@ export interface TreeOptions {
     WatchedPaths,
     'appeared' | 'counts' | 'enters' | 'follows' | 'isPassage' | 'leadsToBase' | 'listed' | 'namedIn'
   >;
-  /** `folders`: a watcher for each. `tree`: one for all, as macOS needs. A number is the interval of polls, in milliseconds. */
+  /** `folders`: a watcher for each folder. `tree`: one watcher for all folders, as macOS needs. A number is the interval of polls, in milliseconds. */
   readonly method: 'folders' | 'tree' | number;
   /** A file that the first scan finds has changed if it is newer than this Unix time. */
   readonly sinceMs: number;
@@ -29,7 +29,7 @@ interface Folder {
   /** The version of each file, by name. */
   readonly files: Map<string, string>;
   readonly folders: Map<string, Folder>;
-  /** No watcher of a tree covers it from above: the root, a symbolic link, or a folder in a passage. */
+  /** No watcher of a tree covers the folder from above: the root, a symbolic link, or a folder in a passage. */
   readonly isTop: boolean;
   readonly isLink: boolean;
   watcher: FSWatcher | null;
@@ -39,7 +39,7 @@ interface Folder {
 }
 
 /**
- * `first` belongs to the first scan with these rules, in which an old file is not a change. Like `anew`, it includes the
+ * `first` belongs to the first scan with these rules, in which an old file is not a change. Like `anew`, `first` includes the
  * subfolders, and renews the watchers, because a folder may have been replaced.
  */
 type Scan = 'first' | 'anew' | 'poll';
@@ -84,7 +84,7 @@ export class FileTree {
     this.#root = this.#newFolder(root, { isTop: true, isLink: false }, 'first');
   }
 
-  /** Call this when other files count. One that is new to the mirror has changed if it is newer than this Unix time. */
+  /** Call this when other files count. A file that is new to the mirror has changed if it is newer than this Unix time. */
   rescan(sinceMs: number): void {
     if (this.#isScanned && this.#due.size === 0) this.#sinceMs = sinceMs;
     this.#isRescanning = true;
@@ -246,7 +246,7 @@ export class FileTree {
     const path = childOf(folder, name);
     if (scan !== 'first' && entry !== undefined) paths.appeared(path);
     const isSymlink = entry?.isSymbolicLink() === true;
-    // A link to a folder is followed only if the user has named it.
+    // A link to a folder is followed only if the user has named the link.
     const isNamedLink = isSymlink && paths.leadsToBase(path);
     const isLink = isNamedLink && isFolder(path) === true;
     const hasFolder = isLink || entry?.isDirectory() === true;
@@ -300,13 +300,13 @@ function childOf({ path }: Folder, name: string): string {
   return path === '/' ? `/${name}` : `${path}/${name}`;
 }
 
-/** A new folder may get the inode of a deleted one. */
+/** A new folder may get the inode of a deleted folder. */
 function identityOf(path: string): string {
   const stats = tryOr(() => statSync(path), null);
   return stats === null ? '' : `${stats.dev} ${stats.ino} ${stats.birthtimeMs}`;
 }
 
-/** Returns the stats of the file to which a link leads, or else those of the link. */
+/** Returns the stats of the file to which a link leads, or else the stats of the link. */
 function targetOf(link: string): Stats | undefined {
   const target = tryOr(() => statSync(link, { throwIfNoEntry: false }), undefined);
   return target?.isFile() === true ? target : statsOf(link);

@@ -8,7 +8,7 @@ import { tryOr } from '../../base/try-or.ts';
 const timeoutMs = 2_000;
 const outputBytesMax = 64 * 1024 * 1024;
 
-/** Returns the file with the ignore rules that git applies in all repositories of the user. It need not exist. */
+/** Returns the file with the ignore rules that git applies in all repositories of the user. The file need not exist. */
 export function globalIgnoreFile(top: string): string {
   // git exits with 1 if the setting is absent.
   const configured = askGit(top, 'config', '--null', '--path', '--get', 'core.excludesFile');
@@ -16,7 +16,7 @@ export function globalIgnoreFile(top: string): string {
   return join(process.env['XDG_CONFIG_HOME'] || join(tryOr(homedir, '/'), '.config'), 'git/ignore');
 }
 
-/** Returns a file of the git directory. In a linked worktree or a submodule, it is outside of `top`. */
+/** Returns a file of the git directory. In a linked worktree or a submodule, the file is outside of `top`. */
 export function gitFile(top: string, name: 'index' | 'info/exclude'): string {
   const usual = join(top, '.git', name);
   return existsSync(usual) ? usual : resolve(top, askGit(top, 'rev-parse', '--git-path', name)?.trimEnd() ?? usual);

@@ -1,4 +1,4 @@
-/** Restarts the processes of a run when their files change. Processes with equal settings share a watcher, which is loaded only if there is one. */
+/** Restarts the processes of a run when their files change. Processes with equal settings share a watcher, whose code is loaded only if a watcher is needed. */
 import { pause } from '../../base/pause.ts';
 import type { Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -11,7 +11,7 @@ type Renew = (processes: readonly SupervisedProcess[], superseded: AbortSignal) 
 
 const retryMs = 1_000;
 
-/** Whether a process has ended by itself, so that the next change of its files starts it again. */
+/** Whether a process has ended by itself, so that the next change of its files starts the process again. */
 export function awaitsChange({ spec, state }: SupervisedProcess): boolean {
   return spec.watch !== undefined && state.type === 'idle' && state.retry;
 }
