@@ -1,6 +1,6 @@
 /**
  * Measures how many columns a text takes on a terminal, because texts are aligned and cut by what people see, not by bytes or code points.
- * The widths are string-width's. Asking it for each whole text would take 4 µs a character, most of that to find where characters end.
+ * The widths are string-width's. Asking string-width for each whole text would take 4 µs a character, most of that time to find where characters end.
  * Pure.
  */
 import stringWidth from 'string-width';
@@ -14,9 +14,9 @@ const ascii = /^[\x20-\x7e]*$/;
  * Marks need not be here, because they add a width of their own, which is mostly none.
  */
 const joining = /[\u200d\ufe0f\u20e3\p{Regional_Indicator}\p{Emoji_Modifier}\u1100-\u11ff\ua960-\ua97f\ud7b0-\ud7ff]/u;
-/** Marks at the end that have a width of their own. A selector or a keycap changes that of what it follows. */
+/** Marks at the end that have a width of their own. A selector or a keycap changes the width of the preceding character. */
 const trailingMarks = /(?:(?![\ufe0f\u20e3])\p{Mark})+$/u;
-/** Created when it is first needed, because that takes some milliseconds. */
+/** Created at the first use, because creating a segmenter takes some milliseconds. */
 let segmenter: Intl.Segmenter | null = null;
 /** The longest character that is looked at, in UTF-16 units. */
 const characterUnitsMax = 64;
@@ -25,13 +25,13 @@ const characterUnitsMax = 64;
 const known = new Map<string, number>();
 const knownMax = 4096;
 
-/** Returns how many columns `text` takes. It must not contain control characters. */
+/** Returns how many columns `text` takes. The text must not contain control characters. */
 export function displayWidth(text: string): number {
   return ascii.test(text) ? text.length : fitting(text, 0, Number.POSITIVE_INFINITY).columns;
 }
 
 /**
- * Finds how much of `text` fits into `columns` columns, beginning at `from`. Returns the index where that ends, and how many columns it
+ * Finds how much of `text` fits into `columns` columns, beginning at `from`. Returns the index where that part ends, and how many columns the part
  * takes. No character is cut in half.
  */
 export function fitting(

@@ -1,6 +1,6 @@
 /**
  * What qualifies a pass. Scenarios, searches, `clusterctl test` and the libraries all report the items of this one
- * list, and `preventsPass` alone decides which of them turn a pass into an inconclusive result. Pure.
+ * list, and `preventsPass` alone decides which items turn a pass into an inconclusive result. Pure.
  */
 
 import { err, ok, type Result } from './result.ts';
@@ -11,7 +11,7 @@ export type QualifierLevel = 'blocker' | 'warning' | 'hint';
 
 interface Row {
   readonly level: QualifierLevel;
-  /** Its cause is the choice or the timing of steps. A search generates its own, so there it is only a hint. */
+  /** The qualifier's cause is the choice or the timing of steps. A search generates its own steps, so there the qualifier is only a hint. */
   readonly isOfSteps?: true;
   /** The released field `warnings` of a result has this hint. */
   readonly isInWarnings?: true;
@@ -502,17 +502,17 @@ const table = {
 
 export type QualifierCode = keyof typeof table;
 
-export const qualifierCodes = Object.keys(table) as readonly QualifierCode[]; // Object.keys() widens them to strings
+export const qualifierCodes = Object.keys(table) as readonly QualifierCode[]; // Object.keys() widens the codes to strings
 
-/** What a user may accept. No item has the code `stack`: it stands for all rows with `isOfStack`. */
+/** What a user may accept. No item has the code `stack`: that code stands for all rows with `isOfStack`. */
 export type AcceptedCode = QualifierCode | 'stack';
 
 export interface Qualifier {
   readonly level: QualifierLevel;
   readonly code: QualifierCode;
-  /** For people. It includes the remedy, and may have several lines. */
+  /** For people. The text includes the remedy, and may have several lines. */
   readonly text: string;
-  /** Where the cause is, such as `Procfile:3:7`. Null if it is in no file. */
+  /** Where the cause is, such as `Procfile:3:7`. Null if the cause is in no file. */
   readonly place: string | null;
   /** Present on a warning whose code the user has accepted. */
   readonly isAccepted?: true;
@@ -556,7 +556,7 @@ export function isQualifierCode(word: string): word is QualifierCode {
   return Object.hasOwn(table, word);
 }
 
-/** Parses a code that the user accepts. A hint is allowed, so that a later release may lower a warning to one. */
+/** Parses a code that the user accepts. A hint is allowed, so that a later release may lower a warning to a hint. */
 export function parseAcceptedCode(word: string): Result<AcceptedCode, string> {
   if (word === 'stack') return ok(word);
   if (isQualifierCode(word))
@@ -568,7 +568,7 @@ export function parseAcceptedCode(word: string): Result<AcceptedCode, string> {
   return err(`unknown warning code ${word}: ${advice}`);
 }
 
-/** A flag overrides `failOnWarnings` of the file, and adds to its accepted codes. */
+/** A flag overrides `failOnWarnings` of the file, and adds to the file's accepted codes. */
 export function mergedPolicy(ofFile: WarningPolicy, ofFlags: Partial<WarningPolicy>): WarningPolicy {
   return {
     failOnWarnings: ofFlags.failOnWarnings ?? ofFile.failOnWarnings,

@@ -18,7 +18,7 @@ export function messageOf(error: unknown): string {
   return place === undefined ? reasonOf(error) : `${place}: ${reasonOf(error)}`;
 }
 
-/** Does the same without the file or address, for sentences that name it themselves. */
+/** Does the same without the file or address, for sentences that name the file or address themselves. */
 export function reasonOf(error: unknown): string {
   if (error instanceof AggregateError && error.message === '') return reasonOf(error.errors[0]);
   if (!isSystemError(error)) return error instanceof Error ? error.message : String(error);

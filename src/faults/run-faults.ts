@@ -1,4 +1,4 @@
-/** Connects the faults of a run to its supervisor: which processes there are, who leads, and how faults reach them. */
+/** Connects the faults of a run to its supervisor: which processes there are, who leads, and how faults reach the processes. */
 
 import { randomInt } from 'node:crypto';
 import { withDeadline } from '../base/deadline.ts';
@@ -72,7 +72,7 @@ export interface RunFaultsOptions {
   readonly variables: Readonly<Record<string, string>>;
   readonly onEvent: (event: RunEvent) => void;
   readonly prepareInjection: () => Outcome;
-  /** What only the run can do, because it knows its files. */
+  /** What only the run can do, because the run knows its files. */
   readonly ofRun: Pick<FaultTools, 'chooseRelease' | 'newCertificates' | 'giveNewAddress'>;
 }
 
@@ -167,7 +167,7 @@ export function newRunFaults({
   return controller;
 }
 
-/** Heals all faults if one would outlast the run. Resolves when the processes may stop; null means at once. */
+/** Heals all faults if any fault would outlast the run. Resolves when the processes may stop; null means at once. */
 export function healBeforeEnd(faults: FaultController): Promise<void> | null {
   if (!faults.wantsMembers) return null;
   const healed = new AbortController();
@@ -218,7 +218,7 @@ async function moveLeadership(
 
 class SupervisedFaultProcesses implements FaultProcesses {
   readonly #supervisor: Supervisor;
-  /** How often each process had been started when a fault last killed or stopped it. */
+  /** How often each process had been started when a fault last killed or stopped the process. */
   readonly #endedAt = new WeakMap<SupervisedProcess, number>();
   readonly #standIns: StandIns;
   readonly #outsideServers: OutsideServers;
@@ -317,7 +317,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
     const joining = { ...spec, env: { ...spec.env, ...joiningEnvOf(spec.generated?.dataDir ?? '') } };
     process.adopt(joining);
     const started = await this.control('start', name);
-    // A reload may have brought another one.
+    // A reload may have brought another spec.
     if (process.spec === joining) process.adopt(spec);
     return started;
   }

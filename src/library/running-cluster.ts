@@ -108,7 +108,7 @@ export class RunningCluster implements Cluster {
   readonly #warnings: Warnings;
   #members: readonly Member[];
   #load: Promise<CheckedLoad> | null = null;
-  /** Until a load is judged, no other one may begin, because it would write to the same file. */
+  /** Until a load is judged, no other load may begin, because both loads would write to the same file. */
   #isChecking = false;
   /** The response to each injection, by the id of its first fault. The target `all` injects several. */
   readonly #injections = new Map<string, FaultReply>();
@@ -305,7 +305,7 @@ export class RunningCluster implements Cluster {
   /** Carries out a line of `clusterctl fault`. `fault` is null if the line has injected nothing. */
   executeLine(line: string): Promise<FaultReply & { readonly fault: Fault | null }> {
     return this.#changes.track(async () => {
-      // The table of faults is loaded only by programs that use it.
+      // The table of faults is loaded only by programs that use the table.
       const { parseFaultLine } = await import('./fault-line.ts');
       const command = parseFaultLine(line, (item) => this.qualify(item, { isReleased: item.code === 'bare-share' }));
       const reply = await this.#carryOut(command);
@@ -313,7 +313,7 @@ export class RunningCluster implements Cluster {
     });
   }
 
-  /** Adds an item to the current test. `isReleased`: the field `warnings` of a session has it too. */
+  /** Adds an item to the current test. `isReleased`: the field `warnings` of a session has the item too. */
   qualify(item: Qualifier, { isReleased = false } = {}): void {
     this.#warnings.add([item], { isReleased });
   }
@@ -342,7 +342,7 @@ export class RunningCluster implements Cluster {
     return { atMs: monotonicMs(), isUnderFault: faults.some((active) => active.id === id) };
   }
 
-  /** Runs the rest of the block, judges it, and heals the fault. */
+  /** Runs the rest of the block, judges the block, and heals the fault. */
   async finishDuring<T>(injected: Fault, start: BlockStart, block: () => T | Promise<T>): Promise<T> {
     const reply = this.#injections.get(injected.id);
     const { faults = [injected], hint, doubt, lostWrites } = reply ?? {};
@@ -354,7 +354,7 @@ export class RunningCluster implements Cluster {
       result = await block();
       if (facts?.healsMs != null)
         await this.#judge({ type: 'succeeded', check: 'during', tookMs: monotonicMs() - start.atMs });
-      // A power failure always kills its process, but that alone does not test durability.
+      // A power failure always kills its process, but the kill alone does not test durability.
       if (lostWrites !== undefined && doubt !== undefined) throw new ClusterError('inconclusive', doubt);
       if (await hadEffect()) return result;
     } finally {
@@ -524,19 +524,19 @@ export class RunningCluster implements Cluster {
     return reply;
   }
 
-  /** Executes a command, and keeps the members' addresses and the load in step with it. */
+  /** Executes a command, and keeps the members' addresses and the load in step with the command. */
   #executeInStep(command: FaultCommand): Promise<FaultReply> {
     if (command.type === 'replace' && command.hasNewAddress)
       return this.#changes.track(() => this.#execute(command).finally(() => this.#followMove()));
     return command.type === 'restore' ? this.#changes.track(() => this.#restore(command)) : this.#execute(command);
   }
 
-  /** Returns what a command has injected as one fault, or null if it has injected nothing. */
+  /** Returns what a command has injected as one fault, or null if the command has injected nothing. */
   #faultOf(reply: FaultReply): Fault | null {
     const { faults: injected, lostWrites } = reply;
     const [fault] = injected;
     if (fault === undefined) return null;
-    // `resume` returns the fault that it has healed.
+    // `resume` returns the fault that the command has healed.
     if (!this.#injections.has(fault.id)) this.#injections.set(fault.id, reply);
     const heal = async (): Promise<void> => {
       const { faults } = await this.#execute({ type: 'list' });
@@ -579,7 +579,7 @@ export class RunningCluster implements Cluster {
     });
   }
 
-  /** Tells whether a fault has shown its effect, also if it is over. */
+  /** Tells whether a fault has shown its effect, also if the fault is over. */
   async #aftermathOf(id: string): Promise<Aftermath | undefined> {
     const { observation } = await this.#supervisor.ask({ command: 'observation' });
     return observation?.events.flatMap((event) => (event.type === 'fault-healed' && event.id === id ? event : []))[0]

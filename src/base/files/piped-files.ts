@@ -3,7 +3,7 @@
  * but a run reads its files many times. So the text stays in this process, and reaches no file and no argument.
  *
  * - A descriptor, such as `-`, `/dev/stdin` or the `/dev/fd/63` of `<(…)`, is read once.
- * - A named pipe is read once, and again when `withPipes` renews it. It keeps its text if a renewal fails or is empty,
+ * - A named pipe is read once, and again when `withPipes` renews the pipe. The pipe keeps its text if a renewal fails or is empty,
  *   as with a locked password manager, or if the pipe is gone, as after `sops exec-file`.
  */
 import { spawn } from 'node:child_process';
@@ -27,7 +27,7 @@ export interface PipeWait {
   say(text: string): void;
   /** How long all writers together may take. By default there is no limit. */
   readonly timeoutMs?: number;
-  /** If present, named pipes are read again. It is called for each pipe whose old text stays. */
+  /** If present, named pipes are read again. The callback is called for each pipe whose old text stays. */
   onUnrenewed?(pipe: UnrenewedPipe): void;
 }
 
@@ -41,7 +41,7 @@ export interface UnrenewedPipe {
 /** Set for a child process whose standard input has the `PipedFiles` of its parent, as JSON. */
 export const pipedFilesVariable = 'CLUSTERCTL_PIPED_FILES';
 const sayAfterMs = 1_000;
-/** A writer that is already waiting needs this long, even if another one has used up the timeout. */
+/** A writer that is already waiting needs this long, even if another writer has used up the timeout. */
 const timeoutMinMs = 500;
 
 /** A program has several bundles, and each has its own copy of this module. */
@@ -84,14 +84,14 @@ export function readProjectFile(file: string, bytesMax = textBytesMax): DecodedT
   return decodeText(bytes);
 }
 
-/** Returns the text of a file without waiting for a writer, and without using up a pipe. Empty if that is impossible. */
+/** Returns the text of a file without waiting for a writer, and without using up a pipe. Empty if no text can be read in this way. */
 export function peekProjectFile(file: string, bytesMax = textBytesMax): string {
   return isPiped(file) && !contents.has(keyOf(file)) ? '' : tryOr(() => readProjectFile(file, bytesMax).text, '');
 }
 
 /**
  * Runs `read`, which calls `readProjectFile`, without blocking. One file may name the next, so `read` is repeated after
- * each pipe that it has asked for. It must have no other effects, and must not call this function.
+ * each pipe that `read` has asked for. `read` must have no other effects, and must not call this function.
  */
 export function withPipes<T>(read: () => Promise<T>, wait: PipeWait): Promise<T> {
   return readers.run(async () => {
@@ -137,7 +137,7 @@ export function forgetNamedPipes(): void {
   for (const key of namedKeys()) contents.delete(key);
 }
 
-/** Returns what this process has read from pipes. It holds secrets. */
+/** Returns what this process has read from pipes. The result holds secrets. */
 export function pipedFiles(): PipedFiles {
   return Object.fromEntries([...contents].map(([key, bytes]) => [key, bytes.toString('base64')]));
 }
@@ -149,7 +149,7 @@ export function adoptPipedFiles(files: Readonly<Record<string, unknown>>, own: r
     if (typeof text === 'string' && !kept.includes(key)) contents.set(key, Buffer.from(text, 'base64'));
 }
 
-/** Call this first in a program that may have been started with `pipedFilesVariable`. Its children do not inherit that. */
+/** Call this first in a program that may have been started with `pipedFilesVariable`. The program's children do not inherit the variable. */
 export function adoptPipedFilesOfParent(): void {
   if (process.env[pipedFilesVariable] === undefined) return;
   delete process.env[pipedFilesVariable];
@@ -192,7 +192,7 @@ function pipedBytes(file: string): Buffer {
   return bytes;
 }
 
-/** No timer fires during the read, so a shell says what it waits for. */
+/** No timer fires during the read, so a shell says what the read waits for. */
 function readBlocking(file: string, descriptor: number | null): Buffer {
   if (descriptor !== null && isatty(descriptor)) return readBytes(descriptor);
   const script = `sleep ${sayAfterMs / 1000} 2>/dev/null && printf 'clusterctl: %s\\n' "$0" >&2`;
@@ -205,7 +205,7 @@ function readBlocking(file: string, descriptor: number | null): Buffer {
   }
 }
 
-/** Node has descriptors of its own, which are none of these. */
+/** Node has descriptors of its own, which are of none of these types. */
 function isReadable(descriptor: number): boolean {
   const stat = tryOr(() => fstatSync(descriptor), null);
   return stat !== null && (stat.isFIFO() || stat.isFile() || stat.isSocket() || stat.isCharacterDevice());

@@ -8,7 +8,7 @@ export class LateBundles {
   readonly #loaded = new Map<string, { readonly script: CachedScript; readonly module: { exports: unknown } }>();
   #isWarm = false;
 
-  /** `require` is that of a file in `folder`. */
+  /** `require` is the require function of a file in `folder`. */
   constructor(folder: string, require: NodeJS.Require) {
     this.#folder = folder;
     this.#require = require;
@@ -27,7 +27,7 @@ export class LateBundles {
     return module.exports;
   }
 
-  /** Keeps their code when the process exits, because a scenario does most of its work after its processes have started. */
+  /** Keeps the compiled code of the bundles when the process exits, because a scenario does most of its work after its processes have started. */
   warmedUp(): void {
     if (this.#isWarm) return;
     this.#isWarm = true;

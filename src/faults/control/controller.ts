@@ -1,4 +1,4 @@
-/** The faults of one run. `kinds` implements each fault; this folder admits, injects and heals them, one change at a time. */
+/** The faults of one run. `kinds` implements each fault; this folder admits, injects and heals the faults, one change at a time. */
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
@@ -73,7 +73,7 @@ export class FaultController {
   }
 
   /**
-   * For a fault that defers another: resolves to the text of the other, or to why it does not count. Undefined while its
+   * For a fault that defers another fault: resolves to the text of the deferred fault, or to why that fault does not count. Undefined while the triggering
    * call has not come.
    */
   firingOf(id: string): Promise<Result<string, string>> | undefined {
@@ -107,14 +107,14 @@ export class FaultController {
     return sent + released;
   }
 
-  /** Whether a fault will outlast the run unless it is undone while the members still run. */
+  /** Whether a fault will outlast the run unless the fault is undone while the members still run. */
   get wantsMembers(): boolean {
     return this.#active.all.some(({ kind }) => kind.outlastsRun);
   }
 
   /** Carries out a command. Resolves when the effect has been observed, or after a few seconds. */
   async execute(command: FaultCommand): Promise<Result<FaultReply, string>> {
-    // A client may notice a deferred kill before it is reported.
+    // A client may notice a deferred kill before the kill is reported.
     if (this.#injector.firings.size > 0) await Promise.all(this.#injector.firings.values());
     switch (command.type) {
       case 'list':
@@ -130,7 +130,7 @@ export class FaultController {
     }
   }
 
-  /** Call this when the state of a process may have changed. It ends faults that were undone externally. */
+  /** Call this when the state of a process may have changed. Ends faults that were undone externally. */
   reconcile(): void {
     for (const active of this.#active.all) {
       const { kind, plan, starts } = active;
@@ -151,7 +151,7 @@ export class FaultController {
     await this.#options.standIns?.survey();
   }
 
-  /** Fails if a process is known only to point to an etcd that runs without it. */
+  /** Fails if a process is known only to point to an etcd that runs without that process. */
   checkRunsHere(name: string): Outcome {
     return this.#options.standIns?.admit(name) ?? success;
   }

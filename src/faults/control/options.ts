@@ -14,15 +14,15 @@ export interface FaultOptions extends FaultTools {
   readonly procedures: Pick<Procedures, 'begin' | 'end' | 'close'>;
   /** Adapts a plan to the fault commands of a remote cluster. Absent if the run has none. */
   adopt?(plan: FaultPlan): Result<FaultPlan, string>;
-  /** Called before each injection, which it can refuse. */
+  /** Called before each injection. The callback can refuse the injection. */
   prepareInjection?(): Result<void, string>;
   readonly standIns?: StandIns;
   readonly outsideServers?: OutsideServers;
-  /** Resolves to what the containers of a process lose if it exits now. */
+  /** Resolves to what the containers of a process lose if the process exits now. */
   fileLosses?(name: string, isGraceful: boolean): Promise<readonly FileLoss[]>;
   /** Returns the bundled members for which the user has chosen no recovery. */
   membersWithDefaultRecovery?(): readonly string[];
-  /** False if the run has only etcd members and is not a test, so that advice about their recovery would not apply. */
+  /** False if the run has only etcd members and is not a test, so that advice about the members' recovery would not apply. */
   readonly mayTestApplication?: () => boolean;
   /** Returns the running processes and the current leader of each cluster. */
   participants(): Promise<readonly LiveParticipant[]>;

@@ -98,7 +98,7 @@ export function defineRestartFault<C extends Command & RestartChange>(
 
 /**
  * Runs `restart`, which starts these processes with their changes. Members of another release must also become ready. If
- * that fails, the processes that do not run with the changes lose them, so that their next start works.
+ * the restart or the wait fails, the processes that do not run with the changes lose the changes, so that their next start works.
  */
 export async function restartAs(
   { etcdVersion, env = [] }: RestartChange,

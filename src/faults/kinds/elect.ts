@@ -25,7 +25,7 @@ import {
 import { keepsOnlyLinks } from './partition.ts';
 
 interface ElectCommand extends CommandOn<'elect'> {
-  /** Default: the other members that run, without the leader unless a majority needs it. */
+  /** Default: the other members that run, without the leader unless a majority needs the leader. */
   readonly voters?: readonly Target[] | undefined;
   readonly holdsVotes?: boolean | undefined;
   /** Default: measured. */
@@ -132,7 +132,7 @@ function plan(command: ElectCommand, resolver: TargetResolver): Result<Plan<Elec
   });
 }
 
-/** The leader has the longest log and would refuse, so it is asked only if there is no majority without it. */
+/** The leader has the longest log and would refuse, so the leader is asked only if there is no majority without the leader. */
 function votersOf(
   { voters }: ElectCommand,
   candidate: LiveParticipant,
@@ -246,7 +246,7 @@ function summaryOf(
   return areAllNeeded ? `${voters} voted for ${candidate} in term ${term}` : `${candidate} won term ${term}`;
 }
 
-/** The voters' reason is not observed, so this adds only what they report. */
+/** The voters' reason is not observed, so this adds only what the voters report. */
 export function refusalText(
   candidate: string,
   voters: readonly string[],

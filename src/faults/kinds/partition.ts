@@ -176,8 +176,8 @@ const common = defineLinkFault<PartitionCommand>({
 
 /**
  * A sequence changes the open links faster than traffic could show the effect. So the effect counts as observed once the
- * rules apply, unless the members are known to connect past them. Only the first of several changes looks for that,
- * and before the cut: beside many other stacks it takes a second or more, in which a leader would step down.
+ * rules apply, unless the members are known to connect past the rules. Only the first of several changes looks for such connections,
+ * and before the cut: beside many other stacks the check takes a second or more, in which a leader would step down.
  */
 const onlyLinks: FaultKind<PartitionCommand> = {
   ...common,
@@ -372,7 +372,7 @@ function cutLeader(type: 'leader-outbound' | 'leader-inbound', resolver: TargetR
   return ok({ links, shape, text, targets: [name] });
 }
 
-/** Puts the leader into the smallest majority or the largest minority. Witnesses join it first, then others in process order. */
+/** Puts the leader into the smallest majority or the largest minority. Witnesses join the leader first, then other members in process order. */
 function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Result<Cut, string> {
   const leader = resolver.process('leader');
   if (!leader.ok) return leader;

@@ -3,11 +3,11 @@ import { formatDuration, parseDuration } from '../../base/duration.ts';
 import { numberFrom, text } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 
-/** The longest delay. To Raft, a slower link looks like a cut one. */
+/** The longest delay. To Raft, a slower link looks like a cut link. */
 export const delayMaxMs = 60_000;
 
 export interface Flag {
-  /** Whether the flag needs a value, or can do without. It takes none if this is absent. */
+  /** Whether the flag needs a value, or can do without. The flag takes no value if this field is absent. */
   readonly takes?: 'value' | 'optional';
   /** Present if the values of a repeated flag add up. Otherwise the last value wins, or the verb refuses a second value. */
   readonly isRepeatable?: true;
@@ -15,7 +15,7 @@ export interface Flag {
   readonly valueName?: string;
   /** What completion says about the flag. */
   readonly summary: string;
-  /** What completion offers as its value: these words, or what a fault can hit. */
+  /** What completion offers as the flag's value: these words, or what a fault can hit. */
   readonly values?: readonly string[] | 'targets';
 }
 export type Flags = Readonly<Record<string, Flag>>;
@@ -55,12 +55,12 @@ function possibleFlags(kinds: Flags): string {
   return names.length === 0 ? 'it takes no flags' : `the flags are ${names.map((name) => `--${name}`).join(', ')}`;
 }
 
-/** Returns the last value of a flag, or null if it is not there. */
+/** Returns the last value of a flag, or null if the flag is absent. */
 export function flagValue({ flags }: Words, name: string): string | null {
   return flags.get(name)?.at(-1) ?? null;
 }
 
-/** Returns the only operand. `wanted` says what it is. */
+/** Returns the only operand. `wanted` says what the operand is. */
 export function only(operands: readonly string[], wanted: string): Result<string, string> {
   const [first, second] = operands;
   if (first === undefined) return err(`missing ${wanted}`);
@@ -70,7 +70,7 @@ export function only(operands: readonly string[], wanted: string): Result<string
 export const whom = 'target: a process name, or leader, follower or random';
 export const whichMember = 'target: a member name, or leader, follower or random';
 
-/** Adds the only operand to a command as its target. */
+/** Adds the only operand to a command as the command's target. */
 export function withTarget<const C>(
   { operands }: Words,
   wanted: string,
@@ -80,7 +80,7 @@ export function withTarget<const C>(
   return target.ok ? ok({ ...command, target: target.value }) : target;
 }
 
-/** Returns the one of these flags that is given. `missing` is the error if none is. */
+/** Returns the given flag among these flags. `missing` is the error if no flag is given. */
 export function oneFlagOf<Name extends string>(
   { flags }: Words,
   names: readonly Name[],
@@ -93,7 +93,7 @@ export function oneFlagOf<Name extends string>(
     : err(`--${name} and --${another} are two faults: inject one after the other`);
 }
 
-/** Formats flags as arguments, omitting those that are false or null. */
+/** Formats flags as arguments, omitting the flags that are false or null. */
 export function flagWords(flags: Readonly<Record<string, string | boolean | null>>): string[] {
   return Object.entries(flags).flatMap(([name, value]) =>
     typeof value === 'string' ? [`--${name}`, value] : value === true ? [`--${name}`] : [],
@@ -111,7 +111,7 @@ export function signedMilliseconds(text: string): number | null {
   return duration.ok ? Number(duration.value / 1_000n) / 1_000 : null;
 }
 
-/** Parses a percentage such as `5%` into a fraction (0 to 1). Null if it is invalid or zero. */
+/** Parses a percentage such as `5%` into a fraction (0 to 1). Null if the percentage is invalid or zero. */
 export function shareOf(text: string): number | null {
   const [, digits] = /^(\d{1,3}(?:\.\d{1,4})?)%?$/.exec(text) ?? [];
   const share = Number(digits) / 100;
@@ -137,20 +137,20 @@ export function parseMemory(text: string): Result<number, string> {
   return bytes <= bytesMax ? ok(bytes) : err(`${text}: expected a size such as 100M`);
 }
 
-/** Formats bytes in the largest unit that divides them, or else rounds them up to whole kibibytes. */
+/** Formats bytes in the largest unit that divides the size, or else rounds the size up to whole kibibytes. */
 export function formatMemory(bytes: number): string {
   const unit = (['G', 'M'] as const).find((candidate) => bytes % units[candidate] === 0) ?? 'K';
   return `${Math.ceil(bytes / units[unit])}${unit}`;
 }
 
-/** Parses a size such as `500` or `64K` into bytes. Null if it is invalid. */
+/** Parses a size such as `500` or `64K` into bytes. Null if the size is invalid. */
 export function bytesOf(text: string): number | null {
   if (/^\d+$/.test(text)) return Number(text) <= bytesMax ? Number(text) : null;
   const bytes = parseMemory(text);
   return bytes.ok ? bytes.value : null;
 }
 
-/** Formats bytes exactly, with a unit if one divides them. */
+/** Formats bytes exactly, with a unit if a unit divides the size. */
 export function formatBytes(bytes: number): string {
   return bytes > 0 && bytes % units.K === 0 ? formatMemory(bytes) : String(bytes);
 }

@@ -14,7 +14,7 @@ export const times = [
 ] as const;
 export const timeMaxMs = 24 * 60 * 60_000;
 
-/** Returns all flags of a verb, including those of its times. */
+/** Returns all flags of a verb, including the flags of the verb's times. */
 export function flagsOf(verb: Verb<FaultCommand>): Flags {
   const timed = times.filter(({ trait }) => verb[trait] === true);
   return {
@@ -62,7 +62,7 @@ export function repeatedFlagHints([first, ...rest]: readonly string[]): readonly
     .map(([name]) => repeatedFlagHint(`--${name}`));
 }
 
-/** Returns the fault that a command sets off at a call of `caller`, or null if it sets off none. */
+/** Returns the fault that a command sets off at a call of `caller`, or null if the command sets off no fault. */
 export function nestedFault(command: FaultCommand, caller?: string): Result<Injection | null, string> {
   const text = verbOf(command).setsOff?.(command, caller) ?? null;
   if (text === null) return ok(null);
@@ -75,7 +75,7 @@ export function nestedFault(command: FaultCommand, caller?: string): Result<Inje
   return err(`fault ${command.type} cannot trigger ${nested.type}: name a fault such as kill leader`);
 }
 
-/** Returns a valid command, followed by the faults that it sets off. */
+/** Returns a valid command, followed by the faults that the command sets off. */
 export function withNestedFaults(command: Injection): readonly Injection[] {
   const nested = nestedFault(command);
   return nested.ok && nested.value !== null ? [command, ...withNestedFaults(nested.value)] : [command];

@@ -9,20 +9,20 @@ import { expectedMs, isPermanent, isPlain } from './trial.ts';
 export type FaultEntry = Entry<Move>;
 export type Batching = Pick<Plan, 'holdMs' | 'sharesClusters'>;
 
-/** The most trials on one stack. Each leaves traces, which make a later failure harder to repeat. */
+/** The most trials on one stack. Each trial leaves traces, which make a later failure harder to repeat. */
 const batchMax = 4;
 
 export function batchOf(queue: Queue<Move>, leftMs: number, plan: Batching): readonly FaultEntry[] {
   const { running } = queue;
   const unblocked = unblockedIn(queue);
   const fitting = unblocked.filter(({ trial }) => expectedMs(trial) <= leftMs);
-  // The last seconds go to a single fault that cannot finish, because it can still fail.
+  // The last seconds go to a single fault that cannot finish, because the fault can still fail.
   const ready =
     fitting.length > 0 || running.length > 0 || leftMs <= 0
       ? fitting
       : unblocked.filter(({ kind }) => kind === 'single');
   if (ready[0] !== undefined && (isElectionSequence(ready[0]) || placeOf(ready[0]) === 'storm')) return [ready[0]];
-  // Long trials get every third stack, so that they neither delay the short ones nor wait for them.
+  // Long trials get every third stack, so that long trials neither delay short trials nor wait for short trials.
   const longRuns = running.filter((batch) => batch.some((entry) => isLong(entry, plan))).length;
   const long = 3 * longRuns + 1 < running.length ? ready.find((entry) => isLong(entry, plan)) : undefined;
   if (long !== undefined) return [long];
@@ -56,7 +56,7 @@ export function isLong({ trial }: FaultEntry, { holdMs }: Batching): boolean {
   );
 }
 
-/** The other trials of a fault wait for the outcome of its first, unless a pass requires each of them. */
+/** The other trials of a fault wait for the outcome of the fault's first trial, unless a pass requires each of those trials. */
 function unblockedIn({ entries, offered }: Queue<Move>): readonly FaultEntry[] {
   const firstTrials = new Map<FaultChoice, FaultEntry>();
   for (const entry of entries.filter(({ kind }) => kind === 'single').reverse())

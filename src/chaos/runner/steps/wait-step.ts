@@ -61,7 +61,7 @@ export function faultsLeftMs({ run, clock }: StepContext): number {
 }
 
 /**
- * Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for
+ * Returns a function that says why the cluster has not reached this state, or null once the cluster has. Use each function for
  * one wait, which begins at `beganMs` in Unix time.
  */
 export function checkOf(
@@ -82,7 +82,7 @@ export function hasCluster({ processes }: Observation): boolean {
 
 /**
  * Returns which member is not running and ready yet, or null. Without a cluster, all processes count that have not
- * finished. Removed members, and those that a fault keeps down for good, are not waited for.
+ * finished. Removed members, and members that a fault keeps down for good, are not waited for.
  */
 function absentProblem(now: Observation): string | null {
   const { processes, faults } = now;
