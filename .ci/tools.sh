@@ -18,7 +18,7 @@ tools() {
   apt python3-pysyncobj || return
   # `stale-primary` is compared with a real standby, through these clients.
   apt postgresql python3-psycopg python3-redis openssl || return
-  # These count syncs, imitate macOS and slim images, and try the completion.
+  # These programs count syncs, imitate macOS and slim images, and try the completion.
   apt strace procps lsof iproute2 busybox-static zsh fish || return
   # `clusterctl init` is compared with this.
   apt ruby-foreman || return
@@ -26,7 +26,7 @@ tools() {
   apt clang-format-14 || return
   # This packs the wheel.
   apt zip || return
-  # The client libraries for Python and Java are installed with these.
+  # The client libraries for Python and Java are installed with pip and Maven.
   python3 -m pip --version > /dev/null 2>&1 || apt python3-pip || return
   { command -v mvn && command -v javac; } > /dev/null || apt maven default-jdk-headless || return
   # Debian's NATS 2.9.10 has no `sync_interval`, and its replicas can diverge after a partition.
@@ -40,7 +40,7 @@ tools() {
   go mod download github.com/anishathalye/porcupine@v1.0.3
 }
 
-# Unpacks Debian's Docker, so that no service starts, and adds Compose. test/engines/with-docker.sh runs them.
+# Unpacks Debian's Docker, so that no service starts, and adds Compose. test/engines/with-docker.sh runs Docker and Compose.
 # test/interop/compose-env.test.ts compares env files with the newer Compose.
 docker_tools() (
   local folder=$programs/docker place
@@ -79,7 +79,7 @@ conda() {
   [ -d "$folder/bin" ] || micromamba create -y -q -p "$folder" -c conda-forge "${@:2}"
 }
 
-# apt PACKAGE…: installs those of Debian's packages that are missing.
+# apt PACKAGE…: installs the Debian packages that are missing.
 apt() {
   # dpkg also knows packages that were removed, as long as their settings are left.
   [ "$(dpkg -s "$@" 2> /dev/null | grep -c '^Status: .* ok installed$')" = $# ] && return

@@ -1,6 +1,6 @@
 // Builds dist/, or the new folder whose absolute path is the argument. Everything is bundled, because one file loads faster than many:
 // - clusterctl.js is the command line, host.js runs clusters for other programs, and etcd.js is the member. Each is a launcher (src/base/launch)
-//   that runs its bundle with compiled code, and loads some files only when it needs them. The threads of passwords and proxy are
+//   that runs its bundle with compiled code, and loads some files only when the program needs them. The threads of passwords and proxy are
 //   separate files.
 // - member-host.js is host.js together with the member, for clusters whose members are objects.
 // - etcdctl.js and etcdutl.js run etcd's tools in the same way.
@@ -23,7 +23,7 @@ import { licencesOf } from './licences.mjs';
 
 const require = createRequire(import.meta.url);
 const root = fileURLToPath(new URL('..', import.meta.url));
-// The new build is made beside the old one and swapped in at the end. So a program that runs meanwhile never sees half a build, and neither
+// The new build is made beside the old build and swapped in at the end. So a program that runs meanwhile never sees half a build, and neither
 // do two builds that run at once.
 const final = join(root, 'dist');
 const [, , elsewhere] = process.argv;
@@ -58,7 +58,7 @@ const late = {
   init: 'src/cli/init/set-up.ts',
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };
-/** Every trial of a search loads these, so a launcher runs them with compiled code. They cannot import ES modules. */
+/** Every trial of a search loads these bundles, so a launcher runs them with compiled code. These bundles cannot import ES modules. */
 const cachedLate = ['chaos', 'config', 'yaml', 'execa'];
 const dashboard = 'src/ui/open.ts';
 const handover = './src/base/launch/handover.ts';
@@ -66,21 +66,21 @@ const lateFile = './src/base/launch/late-file.ts';
 /** Returns code that loads NAME.js by the expression `load`. The dashboard is an ES module, and has no __dirname. */
 const lateExports = (name, load = `require('./${name}.js')`) =>
   `require('${lateFile}').loadLateFile((typeof __dirname === 'string' ? __dirname : '.') + '/${name}.js', () => ${load}, require.cache)`;
-/** Modules of Node that many runs never use. Each takes milliseconds to load, so that happens at the first use of what they export. */
+/** Modules of Node that many runs never use. Each module takes milliseconds to load, so it is loaded at the first use of its exports. */
 const lateBuiltins = /^node:(?:crypto|dns\/promises|https|tls|worker_threads)$/;
 /** How long a program may run during the build. */
 const warmUpMs = 60_000;
 const loadLate = {
   name: 'load-late',
   setup({ onResolve, onLoad }) {
-    // Uses require(), because the first import() of a process takes three times as long: it starts Node's loader of ES modules.
+    // Uses require(), because the first import() of a process takes three times as long: import() starts Node's loader of ES modules.
     onLoad({ filter: /.*/, namespace: 'late' }, ({ path }) => ({
       contents: cachedLate.includes(path)
         ? `module.exports = ${lateExports(path, `require('${handover}').launch().loadCached?.('${path}') ?? require('./${path}.js')`)};`
         : `module.exports = ${lateExports(path)};`,
       resolveDir: root,
     }));
-    // This package is a single function, which our own code rarely calls. The first call loads it.
+    // This package is a single function, which our own code rarely calls. The first call loads the package.
     onLoad({ filter: /^string-width$/, namespace: 'called' }, ({ path }) => ({
       contents: `let called; module.exports = (text) => (called ??= ${lateExports(path)}.default)(text);`,
       resolveDir: root,
@@ -113,7 +113,7 @@ const loadLate = {
     });
   },
 };
-// Ink imports these packages only for developers, but they would have to be installed. They are replaced with an empty module.
+// Ink imports these packages only for developers, but the packages would have to be installed. They are replaced with an empty module.
 const withoutDevtools = {
   name: 'without-devtools',
   setup({ onResolve, onLoad }) {
@@ -153,7 +153,7 @@ const common = {
   },
   logLevel: 'warning',
 };
-// import() needs a callback that functions from the code cache have lost, so it is compiled to require().
+// import() needs a callback that functions from the code cache have lost, so import() is compiled to require().
 const cached = { ...common, supported: { 'dynamic-import': false } };
 // Node prints the source line of an uncaught error before its message.
 const lineLimit = 200;
@@ -187,7 +187,7 @@ const command = await build({
   },
   plugins: [loadLate],
 });
-// Whoever types etcdctl waits for it, so the code of a command is evaluated only when that command runs.
+// Whoever types etcdctl waits for the result, so the code of a command is evaluated only when that command runs.
 const tools = await build({
   ...cached,
   entryPoints: {
@@ -200,7 +200,7 @@ const member = await build({
   entryPoints: {
     'etcd.bundle': 'src/server/main.ts',
     'password-worker': 'src/server/login/password-worker.ts',
-    // The thread of the proxy for links. Only runs with a fabric or a relay load it.
+    // The thread of the proxy for links. Only runs with a fabric or a relay load this bundle.
     'link-proxy': 'src/faults/proxy/worker.ts',
     // The thread of the clients that chaos scripts run.
     load: 'src/chaos/load/etcd/worker.ts',
@@ -222,8 +222,8 @@ for (const folder of ['proxy/tap', 'disk'].map((name) => join(root, 'src', 'faul
 }
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 await writeLaunchers(dist, programs);
-// Each program writes down what V8 compiles while it does its usual work. For member and host, that is a cluster of three, from its start to
-// its end. The cache is that of whichever member ends last, so each of them leads once, and answers etcdctl.
+// Each program writes down what V8 compiles while the program does its usual work. For member and host, the usual work is a cluster of three, from its start to
+// its end. The cache comes from whichever member ends last, so each member leads once, and answers etcdctl.
 const cluster = `
   const { execFileSync } = require('node:child_process');
   const { startCluster } = require(${JSON.stringify(join(dist, 'index.js'))});

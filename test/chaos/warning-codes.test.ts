@@ -1,4 +1,4 @@
-/** Crosses each code of a warning with each entry point where it can occur. */
+/** Crosses each code of a warning with each entry point where the warning can occur. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
@@ -180,7 +180,7 @@ const producers: Readonly<Record<string, string>> = {
     'interrupted-connect replaced-endpoints default-port cleanup',
 };
 
-it('each code has a test that produces it', () => {
+it('each code has a test that produces the code', () => {
   const named = Object.entries(producers).flatMap(([file, codes]) => {
     const text = readFileSync(join(import.meta.dirname, `../${file}.test.ts`), 'utf8');
     return codes.split(' ').filter((code) => text.includes(code));
@@ -188,7 +188,7 @@ it('each code has a test that produces it', () => {
   expect(qualifierCodes.filter((code) => !named.includes(code))).toEqual([]);
 });
 
-it("a search keeps a harmful warning about a trial's step, without its place", () => {
+it("a search keeps a harmful warning about a trial's step, without the place of the warning", () => {
   expect(trialQualifier(qualifier('default-endpoint', 'a', 'trial.yaml:3'), 'trial.yaml')).toEqual(
     qualifier('default-endpoint', 'a'),
   );

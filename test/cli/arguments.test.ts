@@ -5,7 +5,7 @@ import { listAllCommands } from '../../src/cli/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
 import { parsed } from './command-line.ts';
 
-// Compiling all commands takes seconds, which must not count against the first test that needs them.
+// Compiling all commands takes seconds, which must not count against the first test that needs the commands.
 await listAllCommands(commands);
 
 describe('the command line', () => {
@@ -35,7 +35,7 @@ describe('the command line', () => {
     ['-f wait --timeout 5s -- wait', [], { procfile: 'wait', deadline: 5000 }],
     ['-t 5 start wait', ['wait'], { grace: 5000 }],
     ['-t 5', [], { grace: 5000 }],
-    // The flags of a user's command are left alone, but not those after goreman's words.
+    // The flags of a user's command are left alone, but not the flags after goreman's words.
     ['run -e x ls -l -f', ['ls', '-l', '-f'], { env: [['x']] }],
     ['exec stop -f', ['stop', '-f'], {}],
     ['run stop web -f x', ['stop', 'web'], { procfile: 'x' }],
@@ -49,11 +49,11 @@ describe('the command line', () => {
     expect([found, Object.fromEntries(given)]).toEqual([words, flags]);
   });
 
-  it('leaves --force to a fault that takes it, although export has such a flag too', async () => {
+  it('leaves --force to a fault that takes the flag, although export has such a flag too', async () => {
     expect((await parsed('fault', 'remove', 'etcd1', '--force')).words).toEqual(['remove', 'etcd1', '--force']);
   });
 
-  it('loads no other command than the one that it names', async () => {
+  it('loads no other command than the named command', async () => {
     const broken = () => Promise.reject(new Error('loaded'));
     const table = { ...commands, start: broken, chaos: broken };
     expect(await parseArguments(table, ['-f', 'start', 'run', 'start', 'web', '--json'])).toMatchObject({ ok: true });

@@ -70,7 +70,7 @@ const effective: Readonly<Record<string, string>> = {
   help: '',
 };
 
-/** Returns a word that sets the flag to a value that it accepts. */
+/** Returns a word that sets the flag to a value that the flag accepts. */
 function example(name: string, { value, parse, default: initial }: Flag<unknown>): string {
   const texts = [
     ...(value.type === 'words' ? value.words : []),
@@ -93,7 +93,7 @@ async function warnings(...argv: string[]): Promise<string[]> {
 }
 
 describe('a flag', () => {
-  it.each(Object.entries(effective))('gets a warning if it has no effect on %s', async (form, names) => {
+  it.each(Object.entries(effective))('gets a warning if the flag has no effect on %s', async (form, names) => {
     const quiet: string[] = [];
     const { command } = await parsed(...form.replace('% ', '').split(' '));
     for (const [name, flag] of flags) {
@@ -105,7 +105,7 @@ describe('a flag', () => {
     expect(quiet.sort()).toEqual((names.match(/\S+/g) ?? []).sort());
   });
 
-  it('is named in its warning as it was typed, with the command', async () => {
+  it('is named in its warning as the flag was typed, with the command', async () => {
     expect(await warnings('-p', '9000', 'chaos', 'lint', '--no-color', 'x.yaml')).toEqual([
       'hint: -p has no effect on chaos lint',
       'hint: --no-color has no effect on chaos lint',
@@ -143,7 +143,7 @@ describe('help', () => {
       for (const word of flag.value.type === 'words' ? flag.value.words : [])
         await parsed(...name.split(' '), `--${spelling}=${word}`);
     }
-    // The parser must know where the value of a flag ends before it knows the command.
+    // The parser must know where the value of a flag ends before the parser knows the command.
     for (const [long, { standsAlone }] of Object.entries(command.flags))
       expect(flags.get(long)?.standsAlone, long).toBe(standsAlone);
     if (command.subcommands !== undefined || command.ownsFlag !== undefined) return;

@@ -4,7 +4,7 @@ import { commands } from '../../src/cli/command-table.ts';
 import { answer } from '../../src/cli/completion/answer.ts';
 import { whatIsWanted } from '../../src/cli/completion/question.ts';
 
-// Compiling all commands takes seconds, which must not count against the first test that needs them.
+// Compiling all commands takes seconds, which must not count against the first test that needs the commands.
 await listAllCommands(commands);
 
 const names = {

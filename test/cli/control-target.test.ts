@@ -35,7 +35,7 @@ const cluster = (stateDir: string): Source => ({ type: 'cluster', stateDir: reso
 describe('a command beside a `.foreman` that names a Procfile', () => {
   const settings = ['.foreman', 'procfile: config/Procfile.dev\n'] as const;
 
-  it('means the run around it, not the one of that Procfile', async () => {
+  it('means the run around the command, not the run of that Procfile', async () => {
     process.env[runVariable] = '/tmp/around';
     expect(await meant(...settings, 'stop')).toEqual([cluster('/tmp/around')]);
     expect(await meant('.goreman', 'port: 9000\n', 'stop')).toEqual([cluster('/tmp/around')]);
@@ -48,7 +48,7 @@ describe('a command beside a `.foreman` that names a Procfile', () => {
     expect(await meant(...settings, 'status', '--members', '3')).toEqual([cluster('.clusterctl')]);
   });
 
-  it('means the cluster in the folder that it names, before the run of that Procfile with this folder', async () => {
+  it('means the cluster in the folder that --state-dir names, before the run of that Procfile with this folder', async () => {
     expect(await meant(...settings, 'status', '--state-dir', 'x')).toEqual([
       cluster('x'),
       procfile('config/Procfile.dev'),
@@ -90,7 +90,7 @@ describe('a command inside `test -f P --members 3`', () => {
     expect(await meant('.goreman', 'port: 9000\n', 'status', '-f', 'P')).toEqual([test]);
   });
 
-  it('with -f P means the run of P once the script has started it', async () => {
+  it('with -f P means the run of P once the script has started that run', async () => {
     mkdirSync(join(folder, 'clusterctl'), { mode: 0o700 });
     noteOrigin({ source: procfile('P'), folders: [], socket: socketPath(join(folder, 'clusterctl'), procfile('P')) });
     expect(await meant('.goreman', '', 'status', '-f', 'P')).toEqual([procfile('P')]);
@@ -109,7 +109,7 @@ describe('the words that name a run', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('are needed by all but those that commands mean in this folder', async () => {
+  it('are needed by all runs but the runs that commands mean in this folder', async () => {
     const named = (...sources: readonly Source[]) => sources.map((source) => wordsNaming(source).join(' '));
     const here = [procfile('Procfile'), cluster('.clusterctl')];
     expect(named(...here)).toEqual(['', '']);

@@ -22,7 +22,7 @@ it.each([
   ['other-command', eventsGone(0), 'warning'],
   ['unused-procfile', qualifier('unused-procfile', 'a'), 'hint'],
   ['env-line', qualifier('env-line', 'a'), 'warning'],
-])('a command prints %s as a hint if a test has started it', (code, item, levelOutside) => {
+])('a command prints %s as a hint if a test has started the command', (code, item, levelOutside) => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   for (const run of [undefined, '/state']) {
     vi.stubEnv('CLUSTERCTL_RUN', run);

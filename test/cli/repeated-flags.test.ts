@@ -61,7 +61,7 @@ it.each([
   expect(await hintsOf(line)).toEqual([]);
 });
 
-it('a repeated flag without effect is reported only as that', async () => {
+it('a repeated flag without effect is reported only as having no effect', async () => {
   expect((await hintsOf('version -f a -f b')).map(noticeText)).toEqual(['hint: -f has no effect on version']);
 });
 

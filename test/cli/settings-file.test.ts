@@ -11,7 +11,7 @@ function read(file: string, text: string) {
 }
 
 describe('a settings file', () => {
-  it('of goreman sets the flags that it means', () => {
+  it('of goreman sets the flags that the file means', () => {
     const text = 'procfile: Procfile.dev\nport: 8556\nbaseport: 6000\n# x\nexit_on_error: true\nenvfiles: [a, b]\n';
     expect(read('.goreman', text)).toEqual({
       settings: [

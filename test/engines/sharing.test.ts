@@ -19,7 +19,7 @@ const tests = {
     writeFileSync('ran', '');
     await cluster.close();`,
 };
-/** The check names no port, so only the order of events keeps development from passing it. */
+/** The check names no port, so only the order of events keeps development from passing the check. */
 const ready = 'processes: { cache: { ready: { exec: sh ping.sh } } }';
 const fixed = { 'ping.sh': 'redis-cli -p @PORT ping', 'clusterctl.yaml': ready };
 const ownPort = { 'ping.sh': 'redis-cli -p $PORT ping', 'clusterctl.yaml': ready };
@@ -72,7 +72,7 @@ it.concurrent("each entry point refuses development's Compose service, also with
   await project.expectRefusal(takeover, entryPoints);
 });
 
-it.concurrent('a detached `up` of the service of development is refused before a trap removes it', async (test) => {
+it.concurrent('a detached `up` of the service of development is refused before a trap removes the service', async (test) => {
   const Procfile = 'cache: trap "docker compose down -v" EXIT TERM; docker compose up -d && docker compose logs -f';
   const project = await develop(test, { ...fixed, Procfile });
   await project.expectRefusal(takeover);
@@ -154,7 +154,7 @@ async function testOf({ shell, attempt }: Awaited<ReturnType<typeof develop>>, e
   return attempt('test -f Procfile.test --config test.yaml echo ran');
 }
 
-it.concurrent("a test's own Compose service runs, and cannot take development down with it", async (test) => {
+it.concurrent("a test's own Compose service runs, and cannot take development down with the service", async (test) => {
   const app = { ...idle, depends_on: ['cache'] };
   const project = await develop(test, besideCache({ app, testdb: { ...idle, profiles: ['test'] } }));
 

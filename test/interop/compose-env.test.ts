@@ -1,6 +1,6 @@
 /**
  * Compares `--env-rules compose` with the real `docker compose config` on generated env files. Both must give the same
- * values, or both must refuse the files. `COMPOSE_SEED=N` draws other files, and `COMPOSE_DRAWS=N` more of them.
+ * values, or both must refuse the files. `COMPOSE_SEED=N` draws other files, and `COMPOSE_DRAWS=N` more files.
  */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
 import fc from 'fast-check';
@@ -99,7 +99,7 @@ it.skipIf(composeProgram === null).each([
   ['well-formed files', fc.array(wellFormed, { minLength: 1, maxLength: 3 })],
   ['damaged files', fc.tuple(damaged)],
   ['runs of special characters', fc.tuple(soup)],
-])('%s mean what they mean to Compose (needs docker-compose)', { timeout: 3_600_000 }, async (_, files) => {
+])('%s mean the same as in Compose (needs docker-compose)', { timeout: 3_600_000 }, async (_, files) => {
   const differences: object[] = [];
   let accepted = 0;
   for (const texts of fc.sample<readonly string[]>(files, draws)) {

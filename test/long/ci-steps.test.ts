@@ -40,7 +40,7 @@ function writeFiles(files: Readonly<Record<string, string>>): void {
   }
 }
 
-/** Writes a script with these steps, and the files beside it. */
+/** Writes a script with these steps, and the files beside the script. */
 function writeScript(steps: Readonly<Record<string, string>>, files: Readonly<Record<string, string>> = {}): void {
   writeFiles(files);
   const names = Object.keys(steps).join(' ');
@@ -56,7 +56,7 @@ function editScript(text: string, replacement: string): void {
 
 const script = (...args: string[]) => execa('bash', ['.ci/script', ...args], { cwd: folder, reject: false });
 
-/** Runs a script with the step `one`. Resolves to its exit code, and to its summary without the times. */
+/** Runs a script with the step `one`. Resolves to the script's exit code, and to the summary without the times. */
 async function run(one: string, files: Readonly<Record<string, string>>) {
   writeScript({ one }, files);
   const { exitCode, stdout } = await script();
@@ -72,7 +72,7 @@ const recording = (name: string, failures = 0, message = 'not yet') => `import f
   });`;
 const runs = () => readFileSync(join(folder, 'runs'), 'utf8').trim().split(' ');
 
-it('retries a failed file after all steps, and names it as flaky with its first failure', async () => {
+it('retries a failed file after all steps, and names the file as flaky with its first failure', async () => {
   const files = { 'flaky.test.js': recording('flaky', 1), 'sound.test.js': recording('sound') };
   expect(await run(`suite 5 .test.js ${vitest}; printf 'later ' >> runs`, files)).toEqual({
     exitCode: 0,
@@ -149,7 +149,7 @@ it('repeats the whole step with --failed if a failed file has been renamed', asy
   expect((await script('--failed')).stdout).toContain('FAILED twice: c.test.js');
 });
 
-it('lists the steps, runs only the named ones, and prints their times', async () => {
+it('lists the steps, runs only the named steps, and prints their times', async () => {
   writeScript({ one: 'gate a true', two: 'gate b false' });
   expect((await script('--list')).stdout).toBe('one\ntwo');
   expect((await script('one')).stdout).toMatch(/ \d+ s +\d+ s {2}one\n.* total\n1 passed, 0 failed, 0 skipped$/s);
@@ -194,7 +194,7 @@ it('gives each worker a network namespace of its own', async ({ skip }) => {
 });
 
 it.for(['SIGINT', 'SIGKILL'] as const)(
-  'gives a worker a session of its own, and ends it and its command when Vitest gets %s',
+  'gives a worker a session of its own, and ends the worker and its command when Vitest gets %s',
   async (signal, { onTestFinished }) => {
     writeFiles({
       'vitest.config.mts': `import { sessionPool } from '${root}/test/support/runner/session-pool.ts';
@@ -220,7 +220,7 @@ it.for(['SIGINT', 'SIGKILL'] as const)(
   },
 );
 
-it('fails for skips that are not listed for this step, and passes with the lines that it prints', async () => {
+it('fails for skips that are not listed for this step, and passes with the lines that the step prints', async () => {
   const test = `it('a', ({ skip }) => skip('cc is missing\\nand more'));
     describe.skip('b (needs root)', () => { it('c', () => {}); it('d', () => {}); });
     it.skip('e', () => {});
@@ -261,7 +261,7 @@ it('prints the values that an assertion message abbreviates', async () => {
   ]);
 });
 
-it('keeps the results of a suite that is killed, does not repeat it, and goes on', async () => {
+it('keeps the results of a suite that is killed, does not repeat the suite, and goes on', async () => {
   // The alarm makes `timeout` act as it does at its limit.
   const endless = `import fs from 'node:fs';
     it('a', () => {});
@@ -289,7 +289,7 @@ it('fails if vitest ends before it has any result', async () => {
   });
 });
 
-it('fails for a file that exceeds the budget, counts a retried file once, and passes with the budget that it writes', async () => {
+it('fails for a file that exceeds the budget, counts a retried file once, and passes with the budget that the step writes', async () => {
   const starting = (...commands: readonly string[]) => `import { execFile } from 'node:child_process';
     it.each(${JSON.stringify(commands)})('%s', (words) => new Promise((done) => execFile('./clusterctl', words.split(' '), done)));`;
   const one = {
@@ -388,7 +388,7 @@ it("has each step of .ci/run in the matrix of GitHub's workflow, with all its sh
   expect(shards).toEqual(shards.map((_, at) => `${at + 1}/${shards.length}`));
 });
 
-it('refuses an unknown step of .ci/deep before it does anything', async () => {
+it('refuses an unknown step of .ci/deep before the script does anything', async () => {
   const { exitCode, all } = await execa('bash', ['.ci/deep', 'soak', 'sock'], {
     cwd: folder,
     reject: false,

@@ -1,4 +1,4 @@
-/** Runs the recipes of the manual. Those with containers are in test/engines. */
+/** Runs the recipes of the manual. The recipes with containers are in test/engines. */
 import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

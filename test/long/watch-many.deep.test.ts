@@ -47,7 +47,7 @@ it('is idle beside 50,000 files, and restarts once for a checkout that changes 5
 
   await git('checkout', '--quiet', 'HEAD~');
   await started.seen(/changed: restarting[\s\S]*Starting web/);
-  // If a part of the checkout were still pending, the next file would join it, and never be named.
+  // If a part of the checkout were still pending, the next file would join that part, and never be named.
   expect(started.lines).toContainEqual(expect.stringContaining('and 4999 more have changed'));
   here.write({ 'src/last.ts': '' });
   await started.seen(/src\/last.ts/);

@@ -162,7 +162,7 @@ describe('a run that 0.10.0 has started from a linked Procfile', () => {
   });
 });
 
-it('0.10.0 finds the run of a linked Procfile by its note', async () => {
+it('0.10.0 finds the run of a linked Procfile by the note of the run', async () => {
   const source = procfile('one/Procfile');
   noteOrigin({ source, folders: [], socket: await listen(keyOf('one/Procfile')) });
   const { file } = JSON.parse(readFileSync(at(`clusterctl/${keyOf('one/Procfile')}.from`), 'utf8'));

@@ -108,7 +108,7 @@ function testBeside(
   return { request, warnings };
 }
 
-describe('a container beside a running one', () => {
+describe('a container beside a running container', () => {
   it.each<[string, string, string, boolean]>([
     ['one volume', 'pgdata', 'pgdata', true],
     ['a volume that the other only reads', 'pgdata', 'pgdata:ro', true],
@@ -145,7 +145,7 @@ describe('a container beside a running one', () => {
   });
 
   const own = { id: 'a', mount: 'pgdata' };
-  it('starts if the other has exited, or if the test has started it', async () => {
+  it('starts if the other container has exited, or if the test has started the other container', async () => {
     expect(await testBeside([own, { id: 'b', mount: 'pgdata' }]).request('start', own)).toBeNull();
 
     const first = { id: 'b', mount: 'pgdata', isRunning: false };
@@ -179,7 +179,7 @@ describe('a container beside a running one', () => {
     expect(await request('start', inFolder)).toContain('name-b');
   });
 
-  it('is refused if the engine does not list its containers', async () => {
+  it('is refused if the engine does not list the containers', async () => {
     expect(await testBeside([own], [], false).request('start', own)).toContain('cannot tell');
   });
 });
@@ -212,7 +212,7 @@ describe('a running container', () => {
     for (const verb of ['use', 'stop', 'remove']) expect(await request(verb, running)).toContain('would take over');
   });
 
-  it('is safe from a command such as `compose down` only if start has it', async () => {
+  it('is safe from a command such as `compose down` only if start has the container', async () => {
     const flags = { isOfStopCommand: true };
     expect(await testBeside([running], [holding('b')]).request('stop', running, false, flags)).toContain(
       'its command would stop',

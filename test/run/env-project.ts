@@ -20,7 +20,7 @@ export function enterProject(files: Readonly<Record<string, string>>): void {
   for (const [name, text] of Object.entries({ Procfile: 'web: serve', ...files })) writeFileSync(name, text);
 }
 
-/** Resolves to the plan of the working folder, or null if it is refused, and to what the user is told. */
+/** Resolves to the plan of the working folder, or null if the plan is refused, and to what the user is told. */
 export async function planned(options: Partial<RunOptions> = {}) {
   const notices: Notice[] = [];
   const reader = { report: (notice: Notice) => void notices.push(notice), checkKeys: () => [] };

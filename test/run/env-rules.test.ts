@@ -105,7 +105,7 @@ describe('the setting envRules', () => {
     expect(plan?.environment).toMatchObject({ ETCD_LOG_LEVEL: 'warn' });
   });
 
-  it('is an error if it names other rules', async () => {
+  it('is an error if the setting names other rules', async () => {
     enterProject({ 'clusterctl.yaml': 'envRules: docker' });
     expect((await planned()).notices).toEqual([expect.stringMatching(/^clusterctl.yaml:1:11: .*overmind or compose/)]);
   });

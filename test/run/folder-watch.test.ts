@@ -83,7 +83,7 @@ describe('the state folder', () => {
     expect(readFileSync(rules, 'utf8')).toMatch(/^\*$/m);
   });
 
-  it("gets no rules if the user has named or linked it, and keeps the user's own rules", () => {
+  it("gets no rules if the user has named or linked the folder, and keeps the user's own rules", () => {
     start('.clusterctl');
     expect(readdirSync('.clusterctl')).toEqual([]);
     renameSync('.clusterctl', 'data');
@@ -99,7 +99,7 @@ describe('the state folder', () => {
   it.for([
     ['README', []],
     ['certificates/member.key', [{ text: expect.stringContaining('git rm -r --cached') }]],
-  ] as const)('gets no rules while git tracks %s in it, even if the folder is deleted', ([file, expected], test) => {
+  ] as const)('gets no rules while git tracks %s there, even if the folder is deleted', ([file, expected], test) => {
     needsGit(test);
     git('init', '-q', '..');
     write(`.clusterctl/${file}`);
@@ -113,7 +113,7 @@ describe('the state folder', () => {
     expect(existsSync(rules)).toBe(true);
   });
 
-  it('gets rules only if it is empty, when git cannot tell what it tracks', () => {
+  it('gets rules only if the folder is empty, when git cannot tell which files are tracked', () => {
     write('../.git', 'gitdir: nowhere');
     write('.clusterctl/clusters.json');
     start();

@@ -97,7 +97,7 @@ export class ModelledRun {
   readonly loading = new Set<string>();
   /** Called before and after each step. */
   onStep: () => void = () => {};
-  /** Resolves when the run has ended. Its steps never return from then on. */
+  /** Resolves when the run has ended. The run's steps never return from then on. */
   readonly ended: Promise<void>;
   #end: () => void = () => {};
   #isOver = false;
@@ -166,7 +166,7 @@ export class ModelledRun {
     return 2 * voters.filter((entry) => this.#isUp(entry)).length > voters.length;
   }
 
-  /** Starts the process, which exits unless its cluster lists it. */
+  /** Starts the process, which exits unless its cluster lists the member. */
   start(name: string, joins = hasToJoin(this.#dataDir(name))): void {
     const { cluster } = this;
     if (cluster.idIn(name) === null) {

@@ -1,4 +1,4 @@
-/** What a restart or a reload takes from env files that have changed or are pipes, and what it says about them. */
+/** What a restart or a reload takes from env files that have changed or are pipes, and what the request says about those files. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
 import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -39,7 +39,7 @@ async function started(options: Partial<RunOptions> = {}) {
   };
 }
 
-/** Starts a run with a named pipe that has given it `text`. */
+/** Starts a run with a named pipe that has given the run `text`. */
 async function startedWithPipe(file: string, text: string, options: Partial<RunOptions> = {}) {
   onTestFinished(forgetNamedPipes);
   execFileSync('mkfifo', [file]);
@@ -68,7 +68,7 @@ describe.each(commands)('%s', (command) => {
     expect(valuesOf('SECRET')).toEqual(['second']);
   });
 
-  it('names the variables that it adds, changes and removes, but no value', async () => {
+  it('names the variables that the command adds, changes and removes, but no value', async () => {
     enterProject({ Procfile: 'web: exec sleep 1000', '.env': 'SAME=hunter1\nCHANGED=hunter2\nGONE=hunter3' });
     const { ask } = await started(twoWebs);
     writeFileSync('.env', 'SAME=hunter1\nCHANGED=hunter4\nNEW=hunter5\nalso_new=');
@@ -161,7 +161,7 @@ it('an empty regular file gets no message', async () => {
   expect((await planned()).notices).toEqual([]);
 });
 
-it('a restart names only the changes of its own processes, also those in the settings', async () => {
+it('a restart names only the changes of its own processes, also the changes in the settings', async () => {
   enterProject({ Procfile, '.env': 'A=1' });
   const { ask } = await started();
   writeFileSync('.env', 'A=2');

@@ -57,7 +57,7 @@ async function opened(name: string, procfile: string, more: Partial<RunOptions> 
 const pidsOf = (run: Run) => run.supervisor.processes.map(({ pid }) => pid);
 
 describe('a run', () => {
-  it('goes beside another one of the same process, and each leaves nothing when its owner closes it', async () => {
+  it('goes beside another run of the same process, and each run leaves nothing when closed by its owner', async () => {
     const runs = [await opened('a', 'web: exec sleep 60\n'), await opened('b', 'web: exec sleep 60\ntask: true\n')];
     await Promise.all(runs.map((run) => run.start()));
     expect(await Promise.all(runs.map((run) => untilReady(run, timeoutMs)))).toEqual([{ ok: true }, { ok: true }]);
@@ -94,7 +94,7 @@ describe('a run', () => {
     for (const name of ofOne) vi.stubEnv(name, 'shell');
     expect(await given(3)).toEqual(['', '', '']);
     expect(await given(1)).toEqual(['shell shell shell']);
-    // The project's own etcd may run beside this one.
+    // The project's own etcd may run beside this member.
     expect(await given(1, { isIsolated: true })).toEqual(['']);
     const variables = { ETCD_WAL_DIR: 'meant' };
     expect(await given(1, { isIsolated: true, variables })).toEqual(['meant']);
@@ -104,7 +104,7 @@ describe('a run', () => {
     expect(await given(3)).toEqual(['', 'own', '']);
   });
 
-  it('changes the etcd only of processes that look for it, and not for somebody with a token', async () => {
+  it('changes the etcd only of processes that look for etcd on the PATH, and not for somebody with a token', async () => {
     const etcd = join(folder, 'release');
     writeFileSync(etcd, '#!/bin/sh\nexec sleep 60\n', { mode: 0o755 });
     writeFileSync(join(folder, 'clusterctl.yaml'), 'processes: { fixed: { env: { PATH: /usr/bin } } }');
@@ -124,7 +124,7 @@ describe('a run', () => {
     expect(await reasonFor(await opened('b', procfile, { etcd, control }), 'db')).toContain('--control-tcp');
   });
 
-  it('forgets a choice of etcd that it has refused', async () => {
+  it('forgets a choice of etcd that the run has refused', async () => {
     const [usual, other] = ['usual', 'other'].map((name) => join(folder, name));
     for (const etcd of [usual, other]) writeFileSync(etcd ?? '', '#!/bin/sh\nexec sleep 60\n', { mode: 0o755 });
     const procfile = 'db: etcd\n';
@@ -149,7 +149,7 @@ describe('a run', () => {
     expect(run.supervisor.processes.map(({ starts }) => starts)).toEqual([1, 1]);
   });
 
-  it('starts a process again without the finished task that it waits for', async () => {
+  it('starts a process again without the finished task that the process waits for', async () => {
     writeFileSync(
       join(folder, 'clusterctl.yaml'),
       'processes: { web: { dependsOn: [migrate] }, migrate: { ready: finished } }',
@@ -165,7 +165,7 @@ describe('a run', () => {
     ]);
   });
 
-  it('starts a process again after what its finished task needed, or not at all if that fails', async () => {
+  it('starts a process again after what its finished task needed, or not at all if that dependency fails', async () => {
     writeFileSync(
       join(folder, 'clusterctl.yaml'),
       'processes: { web: { dependsOn: [migrate] }, migrate: { ready: finished, dependsOn: [db] }, db: { ready: { log: up } } }',
@@ -228,7 +228,7 @@ describe('a run', () => {
     expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
   });
 
-  it('runs a finished task again before the process that waits for it, if both are to start', async () => {
+  it('runs a finished task again before the process that waits for the task, if both are to start', async () => {
     writeFileSync(
       join(folder, 'clusterctl.yaml'),
       'processes: { web: { dependsOn: [migrate] }, migrate: { ready: finished } }',
@@ -247,7 +247,7 @@ describe('a run', () => {
   });
 
   it.each(['restart', 'reload'] as const)(
-    'starts a process only when what it depends on is ready again after a %s, except what was down before',
+    'starts a process only when its dependencies are ready again after a %s, except what was down before',
     async (command) => {
       writeFileSync(
         join(folder, 'clusterctl.yaml'),
@@ -298,7 +298,7 @@ describe('a run', () => {
 
     await change(wrong);
     expect(await web?.until(() => web.isDown, timeoutMs)).toBe(true);
-    // Only the process that it waits for changes.
+    // Only the process that web waits for changes.
     await change(wrong.replace('exit 1', 'echo up; exec sleep 60'));
     expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
 
@@ -323,7 +323,7 @@ describe('a run', () => {
     expect((await run.ended).ends).toMatchObject([{ name: 'web', exit: { code: 1 }, wasUp: true }]);
   });
 
-  it('starts all new entries on a reload, also after one of them was started by its name', async () => {
+  it('starts all new entries on a reload, also after one new entry was started by its name', async () => {
     const run = await opened('a', 'web: exec sleep 60\n');
     await run.start();
     writeFileSync(join(folder, 'a'), 'web: exec sleep 60\nmail: exec sleep 60\nwork: exec sleep 60\n');
@@ -331,7 +331,7 @@ describe('a run', () => {
     expect(await run.supervisor.reload()).toMatchObject({ value: { start: ['work'], keep: ['web', 'mail'] } });
   });
 
-  it('starts nothing more after it has ended by itself, whatever the Procfile says then', async () => {
+  it('starts nothing more after the run has ended by itself, whatever the Procfile says then', async () => {
     const run = await opened('a', 'web: true\n', { exitOnStop: true });
     await run.start();
     await run.ended;
@@ -356,7 +356,7 @@ describe('a run', () => {
       },
     ],
   ])(
-    'that was started with %s stops what is gone from the Procfile on a reload, and starts it when it is back',
+    'that was started with %s stops what is gone from the Procfile on a reload, and starts the entry when the entry is back',
     async (_, more) => {
       const procfile = 'web: exec sleep 60\ndb: exec sleep 60\nother: exec sleep 60\n';
       const run = await opened('a', procfile, more);
@@ -381,7 +381,7 @@ describe('a run', () => {
     expect(pidsOf(run).map(isAlive)).toEqual([true]);
   });
 
-  it('answers to every request to stop it when nothing is left', async () => {
+  it('answers every request to stop the run when nothing is left', async () => {
     const run = await opened('a', "web: trap '' TERM; while :; do sleep 0.02; done\n");
     await run.start();
     await run.supervisor.processes[0]?.until(() => pidsOf(run)[0] !== 0);
@@ -398,7 +398,7 @@ describe('a run', () => {
   });
 
   it.each(['no', 'on-failure'])(
-    'restarts one after the other only while they stay up (restart: %s)',
+    'restarts processes one after the other only while the processes stay up (restart: %s)',
     async (restart) => {
       writeFileSync(join(folder, 'clusterctl.yaml'), `defaults: { restart: ${restart} }`);
       const web = `test -e ${folder}/broken && sleep 0.3 && exit 1; exec sleep 60`;
@@ -415,7 +415,7 @@ describe('a run', () => {
     },
   );
 
-  it('starts a named process that is down, also if others are to restart one after the other', async () => {
+  it('starts a named process that is down, also if other processes are to restart one after the other', async () => {
     const run = await opened('a', 'web: exec sleep 60\n');
     await run.start();
     await run.supervisor.execute({ command: 'stop', names: ['web'] });
@@ -433,7 +433,7 @@ describe('a run', () => {
     expect(await askSupervisor(socket, { command: 'status', names: [] })).toMatchObject({ ok: true });
   });
 
-  it('goes on if it may not even look for its socket', async () => {
+  it('goes on if the run may not even look for its socket', async () => {
     const run = await opened('a', 'web: exec sleep 60\n');
     await run.start();
     rmSync(join(folder, 'clusterctl'), { recursive: true });
@@ -482,7 +482,7 @@ describe('a run', () => {
     expect(pidsOf(run).map(isAlive)).toEqual([true, true]);
   });
 
-  it('says why it cannot be ready, with the words of the process at fault', async () => {
+  it('says why the run cannot be ready, with the words of the process at fault', async () => {
     const run = await opened('a', 'web: echo no database; exit 3\n');
     await run.start();
     expect(await untilReady(run, timeoutMs)).toEqual({

@@ -52,7 +52,7 @@ describe("an env file by goreman's rules", () => {
     expect(parseEnvFile('.env', text, 'goreman').problems.map(formatProblem)).toEqual([problem]);
   });
 
-  it('expands what was set before, unless it is escaped', () => {
+  it('expands what was set before, unless the reference is escaped', () => {
     const { assignments } = parseEnvFile('.env', `A=1\nB="$A \${A} \\$A"\nC='$A'\nD=$NO.\n`, 'goreman');
     expect(assignments.map((one) => one.value)).toEqual(['1', '1 1 $A', '$A', '.']);
   });
@@ -70,7 +70,7 @@ describe("an env file by goreman's rules", () => {
       'SECRET="ab$defgh@jk"',
       'URL="pg://u:p$s3cret@$HOST/db"',
       'HOST=db.test',
-      // biome-ignore lint/suspicious/noTemplateCurlyInString: it is the file's.
+      // biome-ignore lint/suspicious/noTemplateCurlyInString: the placeholder is the file's.
       'OTHER=$HOST/${HOST}/$host/\\$HOST/$(date)',
       'COLOUR=#ff0000',
       'PORT=3000 # the port',
@@ -109,7 +109,7 @@ describe("an env file by goreman's rules", () => {
     ]);
   });
 
-  it('takes time by its length, not by the square of it', { tags: 'slow' }, () => {
+  it('takes time by its length, not by the square of the length', { tags: 'slow' }, () => {
     const lines = Array.from({ length: 80_000 }, (_, at) => `A${at}=${at}`);
     expect(parseEnvFile('.env', lines.join('\n'), 'goreman').assignments.at(-1)).toMatchObject({ line: 80_000 });
   });
@@ -125,7 +125,7 @@ describe("an env file by goreman's rules", () => {
 });
 
 describe("an env file by foreman's rules", () => {
-  it('gives the values that foreman gives, and warns of what it drops', () => {
+  it('gives the values that foreman gives, and warns of what foreman drops', () => {
     const { values, problems } = readCase('08b-env', 'foreman');
     expect(values).toEqual({
       A: 'plain value with spaces',

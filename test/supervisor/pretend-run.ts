@@ -18,7 +18,7 @@ export interface Entry {
   readonly restarts: boolean;
   readonly dependsOn: readonly string[];
   count: number;
-  /** Stands for its variables. */
+  /** Stands for the entry's variables. */
   version: number;
 }
 
@@ -76,7 +76,7 @@ export class PretendRun {
         participant: { name, entry: name, addresses: [] },
         generated: null,
         greeting: [],
-        tty: true, // so that it needs no pipes
+        tty: true, // so that the process needs no pipes
         stopSignal: null,
       })),
     );

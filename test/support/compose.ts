@@ -18,7 +18,7 @@ export async function composeValues(
 ): Promise<Record<string, string> | null> {
   const cwd = mkdtempSync(join(tmpdir(), 'ctl-compose-'));
   try {
-    // A name without a value passes the variable on, if it is set.
+    // A name without a value passes the variable on, if the variable is set.
     writeFileSync(join(cwd, 'compose.yaml'), JSON.stringify({ services: { web: { image: 'x', environment: names } } }));
     for (const [at, text] of texts.entries()) writeFileSync(join(cwd, `${at}.env`), text);
     const words = [...texts.flatMap((_, at) => ['--env-file', `${at}.env`]), 'config', '--format', 'json'];

@@ -228,7 +228,7 @@ describe('envRules', () => {
     expect(stackOf(files).project).toMatchObject({ envRules: 'compose', envFiles: ['a', 'b'] });
   });
 
-  it('comes with a note that names the other variables which it changes', () => {
+  it('comes with a note that names the other variables which the rules change', () => {
     const { notCarriedOver } = stackOf({ '.env': 'A=${NOT_SET:-x}\nPASSWORD=pa$hunter2\nEMPTY= # hunter2\nSAME=1' });
     expect(notCarriedOver).toContainEqual(expect.stringContaining('also changes PASSWORD, EMPTY:'));
     expect(notCarriedOver.join()).not.toContain('hunter2');

@@ -54,7 +54,7 @@ it.each(['systemd', 'upstart', 'supervisord', 'launchd', 'compose', 'kubernetes'
   },
 );
 
-it('test hints that -e reaches only the processes, and its advice passes the files to the command', async () => {
+it('test hints that -e reaches only the processes, and the advice of the hint passes the files to the command', async () => {
   const { write, succeed, valueAt } = project();
   write('Procfile', web('$A$B'));
   write('a.env', 'A=hunter\nB=1');

@@ -97,7 +97,7 @@ describe('clusterctl export', () => {
     for (const name of ['a', 'b'] as const) expect(runUpstart(`app-${name}-1`)).toBe(output[name]);
   });
 
-  it('gives an agent of launchd a PATH with /usr/local/bin, logs that it can write, and no other user', async () => {
+  it('gives an agent of launchd a PATH with /usr/local/bin, logs that the agent can write, and no other user', async () => {
     write('Procfile', 'web: sleep 1\n');
     expect(await run('export', 'launchd', 'Library/LaunchAgents')).toMatchObject({ code: 0, stderr: '' });
     const text = readFileSync(join(folder, 'Library/LaunchAgents/app-web-1.plist'), 'utf8');
@@ -126,12 +126,12 @@ describe('clusterctl export', () => {
     const files = readdirSync(join(folder, 'out')).map((name) => join(folder, 'out', name));
     expect(files.length).toBe(4);
     const verified = execaSync('systemd-analyze', ['verify', ...files], { reject: false });
-    // It also reads the units of the machine.
+    // systemd-analyze also reads the units of the machine.
     expect((verified.stderr + verified.stdout).replace(/^(?:\/usr)?\/lib\/systemd\/.*\n?/gm, '')).toBe('');
     expect(verified.exitCode).toBe(0);
   });
 
-  it('gives entries that run etcd a PATH that finds the bundled one', async () => {
+  it('gives entries that run etcd a PATH that finds the bundled etcd', async () => {
     write('Procfile', 'web: true\netcd1: sleep 0; etcd --name infra1\n');
     expect((await run('export', 'upstart', 'out')).code).toBe(0);
     expect(runUpstart('app-etcd1-1')).toBe('member --name infra1\n');
@@ -169,7 +169,7 @@ describe('clusterctl export', () => {
     ]);
   });
 
-  it('exports a generated cluster as start would make it', async () => {
+  it('exports a generated cluster as start would make the cluster', async () => {
     const clientPort = await freeClientPort(3);
     const { code } = await run('export', 'upstart', 'out', '--members', '3', '--client-port', `${clientPort}`);
     expect(code).toBe(0);
@@ -189,7 +189,7 @@ describe('clusterctl export', () => {
     }
   });
 
-  it('tells what runs beside etcds where they are', async () => {
+  it('tells what runs beside etcds where the etcds are', async () => {
     write('Procfile', 'etcd: etcd --listen-client-urls http://127.0.0.1:7\nweb: node web.js\n');
     expect((await run('export', 'upstart', 'out')).code).toBe(0);
     expect(readFileSync(join(folder, 'out/app-web-1.conf'), 'utf8')).toContain(
@@ -207,7 +207,7 @@ describe('clusterctl export', () => {
     expect(unit).toContain(`StandardOutput=append:${join(escaped, 'logs')}/app-web.1.log\n`);
   });
 
-  it('has a file for each instance, and removes those of an export before', async () => {
+  it('has a file for each instance, and removes the files of an earlier export', async () => {
     write('Procfile', 'web: true\nwork: true\n');
     await run('export', 'systemd', 'out', '-a', 'shop', '-m', 'web=2,work=1', '-p', '7000');
     expect(readdirSync(join(folder, 'out')).sort()).toEqual([
@@ -258,7 +258,7 @@ describe('clusterctl export', () => {
     },
   );
 
-  it('says that Compose projects with one name share their volumes, unless --app names one', async () => {
+  it('says that Compose projects with one name share their volumes, unless --app names the project', async () => {
     expect((await run('export', 'compose', 'a', '--members', '1')).stderr).toMatch(/hint: .*volumes.*--app/);
     expect((await run('export', 'compose', 'b', '--members', '1', '--app', 'app')).stderr).toBe('');
   });
@@ -334,7 +334,7 @@ describe('clusterctl export', () => {
   });
 });
 
-/** Runs a job as upstart does if the line has quotes: it passes the line to a shell. */
+/** Runs a job as upstart does if the line has quotes: upstart passes the line to a shell. */
 function runUpstart(job: string): string {
   const text = readFileSync(join(folder, 'out', `${job}.conf`), 'utf8');
   const all = (stanza: string) =>

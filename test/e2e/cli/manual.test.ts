@@ -1,5 +1,5 @@
 /**
- * Pages whose examples get a verdict run in test/e2e/chaos, and those that need other packages in test/install/run.sh and
+ * Pages whose examples get a verdict run in test/e2e/chaos, and pages that need other packages in test/install/run.sh and
  * test/interop/client-guides.test.ts.
  */
 import { it } from 'vitest';

@@ -1,4 +1,4 @@
-/** A run belongs to its checkout. mishaps.slow.test.ts crosses mishaps with commands; these are the single cases. */
+/** A run belongs to its checkout. mishaps.slow.test.ts crosses mishaps with commands; this file has the single cases. */
 import { execa } from 'execa';
 import { it } from 'vitest';
 import { needsGit } from '../../support/git.ts';
@@ -8,7 +8,7 @@ import { commitAll, machine } from './checkouts.ts';
 const idle = 'web: echo up; exec sleep 1000';
 const start = 'clusterctl start --detach --base-port auto';
 
-it.concurrent('reset, stop and logs in one checkout do not reach another that links the same Procfile', async (test) => {
+it.concurrent('reset, stop and logs in one checkout do not reach another checkout that links the same Procfile', async (test) => {
   const { attempt, succeed } = machine(test, { 'shared/Procfile': idle, 'one/.git': '', 'two/.git': '' });
   await succeed('.', 'ln -s ../shared/Procfile one && ln -s ../shared/Procfile two');
   await succeed('one', `${start} -f Procfile --members 1 && clusterctl etcdctl put kept yes`);
@@ -21,7 +21,7 @@ it.concurrent('reset, stop and logs in one checkout do not reach another that li
   test.expect(await succeed('one', 'clusterctl etcdctl get kept')).toBe('kept\nyes');
 });
 
-it.concurrent('git does not offer the state folder, and the advice after its loss keeps the data', async (test) => {
+it.concurrent('git does not offer the state folder, and the advice after the loss of the folder keeps the data', async (test) => {
   needsGit(test);
   const { succeed, attempt, has } = machine(test, { 'shop/README': '' });
   await succeed('shop', `${commitAll} && clusterctl start --detach --members 1 --tls`);

@@ -27,7 +27,7 @@ function problems(text: string): string[] {
 const hint = '(there are web, api, etcd, etcd1, etcd2)';
 
 describe('clusterctl.yaml', () => {
-  it('gives each process the named ports of defaults, before its own', () => {
+  it('gives each process the named ports of defaults, before its own ports', () => {
     const { config } = parseConfig(
       'clusterctl.yaml',
       'defaults: { ports: [peer] }\nprocesses: { api: { ports: [admin] } }',
@@ -324,7 +324,7 @@ describe('a ready check', () => {
         ...timing,
       },
     });
-    // biome-ignore lint/suspicious/noTemplateCurlyInString: it is the shell's.
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: the placeholder is the shell's.
     expect(resolveReady({ type: 'http', url: 'http://x:${PORT}/$PORTS', status: 200 }, 1)).toMatchObject({
       value: { url: 'http://x:1/$PORTS' },
     });

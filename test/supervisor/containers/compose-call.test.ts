@@ -57,7 +57,7 @@ it.each<[string, readonly string[]]>([
   expect(call && guessServices(call, 'shop', all)).toMatchObject({ dependencies, isGuessed: true });
 });
 
-it('a process holds the running containers of its services, but not those of `compose run`', () => {
+it('a process holds the running containers of its services, but not the containers of `compose run`', () => {
   const started = new StartedContainers();
   const held = () => started.among(all).map(({ id }) => id);
   started.addComposeCall('shop', ['db', 'old']);

@@ -64,7 +64,7 @@ describe('the state of generated clusters', () => {
         portChoice,
       );
       const ports = made.ok ? made.value.members.map(({ clientPort }) => clientPort) : [];
-      for (const port of ports) await releasePort(port); // the run that used it is over
+      for (const port of ports) await releasePort(port); // the run that used the port is over
       return ports;
     };
     const [one, two] = [await portsIn('one'), await portsIn('two')];
@@ -75,7 +75,7 @@ describe('the state of generated clusters', () => {
     expect(await portsIn('three')).toEqual(one);
   });
 
-  it('takes the ports that it is told, or says what is wrong with them', async () => {
+  it('takes the ports that are requested, or says what is wrong with the ports', async () => {
     const first = await freeClientPort(1);
     const at = (port: number) => ({ first: port, start: 0, known: null });
     const made = await loadOrCreateCluster(new ClusterStore(folder), 'etcd', ['etcd1'], [], direct, at(first));
@@ -91,7 +91,7 @@ describe('the state of generated clusters', () => {
     expect(refused.ok ? '' : refused.error).toMatch(/^port \d+ for a is in use.*: choose another --client-port$/);
   });
 
-  it('does not give a new member the port that another one has left', async () => {
+  it('does not give a new member the port that another member has left', async () => {
     const first = await freeClientPort(3);
     const portChoice = { first, start: 0, known: null };
     expect(
@@ -133,7 +133,7 @@ describe('the state of generated clusters', () => {
     expect(loaded).toMatchObject({ value: { members } });
   });
 
-  it('takes the same order for two clusters of a folder again, and for other ports once they begin anew', async () => {
+  it('takes the same order for two clusters of a folder again, and for other ports once the clusters begin anew', async () => {
     const start = async (port: number) => {
       const portChoice = { first: port, start: 0, known: null };
       const all: unknown[] = [];
@@ -192,7 +192,7 @@ describe('the state of generated clusters', () => {
     expect(made.ok && made.value).toEqual({ token: expect.not.stringMatching(/^t$/), members, peers: fabric });
   });
 
-  it('says what to do where it cannot write', async () => {
+  it('says what to do if the state folder cannot be written', async () => {
     symlinkSync(join(folder, 'nowhere/at/all'), join(folder, 'state'));
     const made = await loadOrCreateCluster(new ClusterStore(join(folder, 'state')), 'etcd', names, [], direct);
     expect(made.ok ? '' : made.error).toContain('choose a folder that you can write to with --state-dir');

@@ -24,7 +24,7 @@ function run(
 }
 
 describe('a leader', () => {
-  it('is there when a quorum follows one that lives', () => {
+  it('is there when a quorum follows a leader that lives', () => {
     expect(leaderProblem(run([[{ role: 'leader' }], [{}], [{}]]))).toBeNull();
   });
 
@@ -34,7 +34,7 @@ describe('a leader', () => {
     const lost = [{ leader: '0' }, down] as const;
     const learner = [{ role: 'learner', leader }, down] as const;
     expect(leaderProblem(run([[{ role: 'leader' }], [{}], lost, learner]))).toBeNull();
-    // A learner follows, but that does not make a quorum.
+    // A learner follows, but a learner does not make a quorum.
     expect(leaderProblem(run([[{ role: 'leader' }], lost, lost, [{ role: 'learner' }]]))).toBe(
       'there is no leader: 2 of the members etcd1, etcd2, etcd3 must agree on one',
     );
@@ -51,7 +51,7 @@ describe('a leader', () => {
     expect(leaderProblem({ ...observation, faults: [{ ...removed, ...times }] })).toBeNull();
   });
 
-  it('is there after the old one was killed or paused, whatever that one believed', () => {
+  it('is there after the old leader was killed or paused, whatever the old leader believed', () => {
     const newer = { term: 3, leader: ids[1] ?? null };
     for (const state of ['stopped', 'paused'] as const)
       expect(leaderProblem(run([[{ role: 'leader' }, { state }], [{ ...newer, role: 'leader' }], [newer]]))).toBeNull();
@@ -64,7 +64,7 @@ describe('a leader', () => {
     );
   });
 
-  it('is a new one only in a later term than at the last fault', () => {
+  it('is a new leader only in a later term than at the last fault', () => {
     const led = {
       type: 'leader-changed',
       atMs: 1,
@@ -198,7 +198,7 @@ it('caught-up with names waits for a lagging member only if it is named', () => 
   expect(milestoneCheck('caught-up', 0, (name) => name === 'etcd3')(now)).toBeNull();
 });
 
-it('a member that runs and is behind keeps a cluster from having caught up; one that is down does not', () => {
+it('a member that runs and is behind keeps a cluster from having caught up; a member that is down does not', () => {
   const observation = run([
     [{ raftIndex: 50, appliedIndex: 50 }],
     [{ raftIndex: 40, appliedIndex: 40 }],
@@ -216,7 +216,7 @@ it('a member that runs and is behind keeps a cluster from having caught up; one 
   expect(behindProblem(down, committed)).toBeNull();
 });
 
-it('a cluster has caught up, however much another one in the same run has written', () => {
+it('a cluster has caught up, however much another cluster in the same run has written', () => {
   const observation = run([
     [{ clusterId: 'busy', raftIndex: 50, appliedIndex: 50 }],
     [{ clusterId: 'quiet', raftIndex: 4, appliedIndex: 4 }],
@@ -224,7 +224,7 @@ it('a cluster has caught up, however much another one in the same run has writte
   expect(behindProblem(observation, committedIndexes(observation))).toBeNull();
 });
 
-it('a cluster under load has caught up once it has applied what was committed at first', () => {
+it('a cluster under load has caught up once the cluster has applied what was committed at first', () => {
   const at = (raftIndex: number, appliedIndex: number) => run([[{ role: 'leader', raftIndex, appliedIndex }]]);
   const problemOf = milestoneCheck('caught-up');
   expect([at(50, 40), at(60, 50)].map(problemOf)).toEqual(['etcd1 has applied 40 of 50 entries', null]);
@@ -239,7 +239,7 @@ it.each([
   const events: RunEvent[] = [{ type: 'fault-injected', atMs: 2, fault: { ...fault, ...times } }];
   const at = (raftIndex: number, appliedIndex: number | null) =>
     run([[{ role: 'leader', raftIndex, appliedIndex }]], events);
-  // A real member logs that it leads before it is asked for its index.
+  // A real member logs that it leads before the member is asked for its index.
   expect([at(6, null), at(3, 2), at(3, 3)].map(milestoneCheck('caught-up'))).toEqual([
     'etcd1 has applied 0 of 6 entries',
     expect.stringContaining('has applied 2'),

@@ -129,7 +129,7 @@ describe.each([process.platform === 'darwin' ? 'tree' : 'folders', 5] as const)(
     await expectChanged('.env', 'app.conf');
   });
 
-  it('passes through a folder that it may not list', async () => {
+  it('passes through a folder that may not be listed', async () => {
     const { folder, write } = project('a/b/c.ts');
     spyOn('readdirSync').mockImplementationOnce(() => {
       throw new Error('EACCES');
@@ -255,7 +255,7 @@ it('puts no watcher of a tree on the parent of the project, and still sees the c
   await expectChanged('.env', 'app/a.ts', 'later/d.ts', 'lib/deep/b.ts');
 });
 
-it('finds a folder by any spelling that opens it, also if it is created later', async () => {
+it('finds a folder by any spelling that opens the folder, also if the folder is created later', async () => {
   const { folder, write } = project('donne\u0301es/a.js', 'src/b.js');
   for (const name of ['existsSync', 'lstatSync', 'readdirSync'] as const) {
     const real: (path: string, ...rest: never[]) => unknown = fs[name];
@@ -319,7 +319,7 @@ it('takes no old file for a change if a burst has brought new ignore rules', asy
 });
 
 it.for(['config/git/ignore', 'chosen'])(
-  "leaves out what the user's %s ignores, unless a pattern names it",
+  "leaves out what the user's %s ignores, unless a pattern names the file",
   async (rules, test) => {
     needsGit(test);
     const { at, write } = project('app/.idea/a.xml', 'app/a.js', 'app/.env', 'app/b/.envrc', 'gitconfig');

@@ -39,7 +39,7 @@ it.each([
   [globalFile, '.gitignore'],
   ['.git/info/exclude', '.gitignore'],
   ['.gitignore', 'a/.gitignore'],
-])('a folder that %s ignores counts if %s includes it again', (outer, inner) => {
+])('a folder that %s ignores counts if %s includes the folder again', (outer, inner) => {
   const { git, watch } = project({ [outer]: 'bin/\n*.local.js\nout', [inner]: '!bin/' });
   git('init');
   const files = ['a/bin/www.js', 'a/bin/b/c.js', 'a/bin/k.local.js', 'a/bin/out/d.js'];
