@@ -1,5 +1,6 @@
 /** The `clusterctl` command: reads the command line, then loads only what the command needs. */
 
+import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { adoptPipedFilesOfParent } from '../base/files/piped-files.ts';
 import { isQualifier } from '../base/notice.ts';
@@ -66,7 +67,11 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   const ofFiles = read?.value ?? resolveSettings(line.given, []);
   const from = hasProject ? process.cwd() : tryOr(() => process.cwd(), '/');
   const { basedir } = valuesOf(fileFlags, ofFiles.given);
-  if (hasProject && basedir !== null && basedir !== '') process.chdir(basedir);
+  if (hasProject && basedir !== null && basedir !== '') {
+    // Node's error would name the working folder instead.
+    if (!existsSync(basedir)) return failed(`${basedir}: no such file or directory: --basedir must name a folder`);
+    process.chdir(basedir);
+  }
   const mode = command.supervises === true ? 'read' : 'peek';
   const settled = 'env-rules' in command.flags ? await withOvermind(line.given, ofFiles, mode, report) : ok(ofFiles);
   if (!settled.ok) return settled.error;

@@ -3,6 +3,7 @@
  * the socket and its note at a logout or after some days, and the source changes if the source's folder is renamed. So
  * the run checks the socket, the note and the source now and then.
  */
+import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -21,6 +22,8 @@ export interface RunPlace {
   readonly folders: readonly string[];
   /** The working folder of the supervisor. */
   readonly cwd: string;
+  /** The state folder that the processes still use, although the run has moved. Null unless the run has. */
+  readonly formerStateFolder: string | null;
 }
 
 export class ControlSocket {
@@ -32,7 +35,7 @@ export class ControlSocket {
   /** The source and the path of the newest server, until the run leaves that socket. */
   #current: { readonly source: Source; readonly socket: string } | null = null;
   /** The process that runs the same source and has the socket, or null. */
-  #holder: number | null = null;
+  #holder: { readonly pid: number; readonly socket: string } | null = null;
   #reconciling: Promise<void> | null = null;
   #isListed = false;
   #hasNoteFailed = false;
@@ -69,17 +72,19 @@ export class ControlSocket {
   async #reconcile(place: RunPlace): Promise<void> {
     this.#leaveUnless(place.source);
     try {
-      if (!this.isOpen && (this.#holder === null || !isAlive(this.#holder))) await this.#listen(place.source);
+      // A holder whose folder is renamed leaves the socket.
+      const isHeld = this.#holder !== null && isAlive(this.#holder.pid) && existsSync(this.#holder.socket);
+      if (!this.isOpen && !isHeld) await this.#listen(place.source);
     } finally {
       if (this.isOpen) this.#note(place);
       else this.#unlist();
     }
   }
 
-  /** Frees the socket of a source whose folder has moved, for another checkout at that path. */
+  /** Frees the socket of a source whose folder has moved, for another checkout at that path, or whose Procfile has become a link. */
   #leaveUnless(source: Source): void {
     const current = this.#current;
-    if (current === null || JSON.stringify(current.source) === JSON.stringify(source)) return;
+    if (current === null || socketPath(dirname(current.socket), source) === current.socket) return;
     if (this.isOpen) {
       removeOrigin(current.socket);
       removeAlias(current);
@@ -98,12 +103,13 @@ export class ControlSocket {
       this.#servers.push(listening.server);
       this.#current = { source, socket };
       this.#holder = null;
-      if (before !== null) this.#report(`process ${before} has ended: \`run\` commands now go to this run`);
+      if (before !== null && !isAlive(before.pid))
+        this.#report(`process ${before.pid} has ended: \`run\` commands now go to this run`);
       return;
     }
     const { pid, startedAt: since } = listening.by;
     this.#current = null;
-    this.#holder = pid;
+    this.#holder = { pid, socket };
     this.#report(
       qualifier(
         'other-run',
@@ -112,12 +118,12 @@ export class ControlSocket {
     );
   }
 
-  #note({ folders, cwd }: RunPlace): void {
+  #note({ folders, cwd, formerStateFolder }: RunPlace): void {
     if (this.#current === null || folders.length === 0) return;
     const origin = { ...this.#current, folders };
     try {
       noteOrigin(origin);
-      listRun(origin, cwd);
+      listRun(origin, cwd, formerStateFolder);
       this.#isListed = true;
     } catch (error) {
       this.#unlist();

@@ -53,7 +53,7 @@ const role = /^(?:leader|follower|random)$|^(?:leader|follower|used-by):/;
 /** What the remote control reaches. */
 export interface ControlledRun extends WatchedRun {
   readonly source: Source;
-  readonly folders: Pick<FolderWatch, 'move' | 'currentPath' | 'warning'>;
+  readonly folders: Pick<FolderWatch, 'move' | 'formerStateFolder' | 'currentPath' | 'warning'>;
   readonly options: RunOptions;
   readonly services: ServiceMonitor;
   undeclared(): Promise<readonly UndeclaredAddress[]>;
@@ -102,6 +102,7 @@ export async function openControl(
     source: run.source,
     folders: (options.folders ?? []).map((folder) => run.folders.currentPath(folder)),
     cwd: run.folders.currentPath(cwd),
+    formerStateFolder: run.folders.formerStateFolder,
   });
   const socket = options.socket ? new ControlSocket(place, handler, report) : null;
   let port: ControlPort | null = null;

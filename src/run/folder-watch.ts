@@ -2,7 +2,7 @@
  * Watches what git, cleaners and installers do to the folders of a run. The watch replaces the files that the run can write
  * again, says what is lost, and knows which processes cannot start.
  */
-import { statSync } from 'node:fs';
+import { closeSync, existsSync, openSync, statSync } from 'node:fs';
 import { listed } from '../base/english.ts';
 import { movedPath } from '../base/paths.ts';
 import { qualifier } from '../base/qualifier.ts';
@@ -43,8 +43,11 @@ export class FolderWatch {
   readonly #dataFolders = new DataFolders();
   /** The state folder, if the folder had data at the last check. */
   #filledFolderId: string | null = null;
+  /** By id: a descriptor of each state folder that had data. While it is open, no new folder gets the same inode. */
+  readonly #descriptors = new Map<string, number | null>();
   #loss: Loss | null = null;
   #wasIncomplete = false;
+  #isClosed = false;
   #reported: string | null = null;
 
   constructor(run: WatchedFolders) {
@@ -54,6 +57,18 @@ export class FolderWatch {
 
   get move(): FolderMove | undefined {
     return this.#workingFolder?.move;
+  }
+
+  /** The state folder that the processes still use, although the run has moved. Null unless the run has. */
+  get formerStateFolder(): string | null {
+    const { path } = this.#run.stateFolder;
+    return this.#workingFolder?.problem == null || this.currentPath(path) === path ? null : path;
+  }
+
+  close(): void {
+    for (const descriptor of this.#descriptors.values()) if (descriptor !== null) closeSync(descriptor);
+    this.#descriptors.clear();
+    this.#isClosed = true;
   }
 
   /** Returns where a path from the start of the run is now. */
@@ -77,7 +92,10 @@ export class FolderWatch {
     if (problem !== null && problem !== this.#reported) this.#run.report(qualifier('lost-folder', problem));
     this.#reported = problem;
     // Another checkout may have the old paths by now.
-    if (problem !== null) return false;
+    if (problem !== null) {
+      this.#killMembersInOtherCheckout();
+      return false;
+    }
     this.#checkStateFolder();
     this.#dataFolders.check(this.#run.processes());
     return true;
@@ -87,12 +105,14 @@ export class FolderWatch {
   warning(): string | null {
     if (!this.check()) return this.#reported;
     if (this.#run.stateFolder.isIncomplete) this.#run.stateFolder.restore();
-    return this.#lossText();
+    return this.#lossText() ?? this.#dataFolders.warning(this.#run.processes());
   }
 
-  /** Fails if the run must not touch its paths. Otherwise creates the state folder, for the notes of a fault or of `scale`. */
+  /** Fails if the run must not touch its paths, or if a member could not come back. Otherwise creates the state folder, for the notes of a fault or of `scale`. */
   prepareChange(): Result<void, string> {
     if (!this.check()) return err(this.#reported ?? '');
+    const [missing] = this.#run.processes().flatMap(({ spec }) => this.startProblem(spec) ?? []);
+    if (missing !== undefined) return err(missing);
     if (this.#loss !== null) this.#run.stateFolder.restore();
     return ok(undefined);
   }
@@ -118,12 +138,28 @@ export class FolderWatch {
     return null;
   }
 
+  /**
+   * A member opens new files by their old paths, also when it stops. So the member would overwrite the data of a
+   * checkout that has taken the old path. A kill loses no acknowledged write.
+   */
+  #killMembersInOtherCheckout(): void {
+    for (const process of this.#run.processes()) {
+      const dataDir = process.spec.generated?.dataDir;
+      if (dataDir === undefined || process.isDown || this.currentPath(dataDir) === dataDir) continue;
+      if (!existsSync(dataDir)) continue;
+      process.note(`killed, because its data folder has moved, and ${dataDir} now has the data of another checkout`);
+      process.kill();
+    }
+  }
+
   #checkStateFolder(): void {
     const { stateFolder, report } = this.#run;
     const folderId = folderIdOf(stateFolder.path);
     const isGone = folderId === null || stateFolder.clusters.isFileMissing;
-    if (!isGone && folderId === this.#loss?.folderId) this.#loss = null;
-    if (isGone && this.#filledFolderId !== null) {
+    const returnedId = !isGone && folderId === this.#loss?.folderId ? folderId : undefined;
+    if (returnedId !== undefined) this.#loss = null;
+    // `git stash -a; git stash pop` may replace the folder between two checks.
+    if (this.#filledFolderId !== null && (isGone || folderId !== this.#filledFolderId) && folderId !== returnedId) {
       const running = this.#run.processes().filter(({ state }) => state.type === 'running');
       const starts = new Map(running.map((process) => [process, process.starts]));
       this.#loss = { folderId: folderId === this.#filledFolderId ? null : this.#filledFolderId, starts };
@@ -132,6 +168,11 @@ export class FolderWatch {
     }
     const hasData = !isGone && namesIn(stateFolder.path).some((name) => name !== '.gitignore');
     this.#filledFolderId = hasData ? folderId : null;
+    if (folderId !== null && hasData && !this.#isClosed && !this.#descriptors.has(folderId))
+      this.#descriptors.set(
+        folderId,
+        tryOr(() => openSync(stateFolder.path, 'r'), null),
+      );
     stateFolder.rememberCertificates();
   }
 
@@ -152,15 +193,15 @@ export class FolderWatch {
       return `${lost}, with all data in it: save what the running processes still have, then stop the run and start it again`;
     return (
       `${lost}, so the data of ${listed(members, 'and')} is lost at the next stop or restart. ` +
-      'To keep it, run clusterctl etcdctl snapshot save FILE. Then stop the run, and start it with --fresh --snapshot FILE'
+      'To keep it, run clusterctl etcdctl snapshot save FILE. Then stop the run, and add --fresh --snapshot FILE to its next start'
     );
   }
 }
 
-/** Returns null if there is no such folder. The system may give a new folder the inode of a deleted folder. */
+/** Returns null if there is no such folder. */
 function folderIdOf(folder: string): string | null {
   return tryOr(() => {
-    const { ino, birthtimeNs } = statSync(folder, { bigint: true });
-    return `${ino} ${birthtimeNs}`;
+    const { dev, ino } = statSync(folder, { bigint: true });
+    return `${dev} ${ino}`;
   }, null);
 }

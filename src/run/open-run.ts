@@ -1,10 +1,11 @@
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { movedRunProblem } from '../supervisor/control/living-runs.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
 import { inheritHistory } from './former-history.ts';
 import { HarmGuard } from './harm-guard.ts';
 import { takenFixedPorts } from './isolated.ts';
-import { sourceOf } from './options.ts';
+import { sourceOf, stateDirOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
 import { deleteClusterData, portOptions } from './planned-specs.ts';
 import { processSettings } from './process-settings.ts';
@@ -31,6 +32,8 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
         'as process 1, clusterctl cannot reap orphans, which stay as zombies: use `docker run --init`',
       ),
     );
+  const moved = plan.options.isIsolated ? null : await movedRunProblem(stateDirOf(plan.options));
+  if (moved !== null) return failed(moved);
   if (plan.options.history !== null) inheritHistory(sourceOf(plan.options), report);
   const resources = await openResources(plan, report);
   if (!resources.ok) return failed(resources.error);

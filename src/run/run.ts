@@ -495,6 +495,7 @@ export class Run {
     this.observer.close();
     await this.#logs.history.close();
     await this.#resources.close();
+    this.folders.close();
     process.off('exit', this.#killNow);
     for (const signal of forwardedSignals) process.off(signal, this.#forward);
   }

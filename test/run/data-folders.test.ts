@@ -26,4 +26,5 @@ it.each([
   check();
   check();
   expect(notes).toEqual(Array.from({ length: count }, () => expect.stringContaining(`${dataDir} has disappeared`)));
+  expect(folders.warning([member as unknown as SupervisedProcess])).toBe(count === 0 ? null : `etcd1: ${notes[0]}`);
 });

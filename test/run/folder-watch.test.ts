@@ -162,6 +162,7 @@ describe('a run with a member', () => {
     const [member, web] = [processOf('etcd1', {}), processOf('web', null)];
     const processes = () => [member, web];
     const watch = new FolderWatch({ stateFolder, etcds: { restore: () => null }, isTest: false, processes, report });
+    onTestFinished(() => watch.close());
     watch.check();
     const pollTwice = () => [watch.poll(), watch.poll()];
     return { watch, member, web, pollTwice };
@@ -190,6 +191,27 @@ describe('a run with a member', () => {
     expect(watch.warning()).toContain('etcd1');
     Object.assign(member, { starts: 2 });
     expect(watch.warning()).toMatch(/with all data in it/);
+  });
+
+  it('notices a state folder that is replaced between two checks', () => {
+    const { watch, member } = running('http');
+    const text = readFileSync('.clusterctl/clusters.json', 'utf8');
+    rmSync('.clusterctl', { recursive: true });
+    write('.clusterctl/clusters.json', text);
+    expect(watch.restartProblem([member])).toContain('etcd1 is not restarted');
+  });
+
+  it('kills the member after a rename, once another checkout has data at the old path', () => {
+    const { member, pollTwice } = running('http');
+    const dataDir = join(root, 'shop/app/.clusterctl/etcd1');
+    const kill = vi.fn();
+    Object.assign(member, { spec: { ...member.spec, generated: { dataDir } }, kill, note() {} });
+    renameSync(join(root, 'shop'), join(root, 'renamed'));
+    pollTwice();
+    expect(kill).not.toHaveBeenCalled();
+    mkdirSync(dataDir, { recursive: true });
+    pollTwice();
+    expect(kill).toHaveBeenCalled();
   });
 
   it('brings back the same certificates, with private keys', () => {

@@ -23,12 +23,25 @@ const renewalTimeoutMs = 5_000;
 let ownStart: string | undefined;
 
 /** Lists this process, whose working folder is `cwd`. Call this regularly, after `noteOrigin`. Never throws. */
-export function listRun({ source, folders, socket }: Omit<Origin, 'pid'>, cwd: string): void {
+export function listRun(
+  { source, folders, socket }: Omit<Origin, 'pid'>,
+  cwd: string,
+  formerStateFolder: string | null,
+): void {
   const list = listFolder();
   if (list === null) return;
   if (ownStart === undefined) removeEnded(list);
   ownStart ??= system.status(process.pid)?.startedAt ?? '';
-  const entry = { ...source, pid: process.pid, folders, socket, startedAt: ownStart, cwd, inode: inodeOf(cwd) };
+  const entry = {
+    ...source,
+    pid: process.pid,
+    folders,
+    socket,
+    startedAt: ownStart,
+    cwd,
+    inode: inodeOf(cwd),
+    formerStateFolder,
+  };
   // A home that is full or read-only must not disturb a run.
   tryOr(() => {
     makeFolder(list, 0o700);
@@ -49,6 +62,19 @@ export async function awaitRenewals(): Promise<readonly Origin[]> {
     return { ok: runs.every(({ isSuspended }) => isSuspended), runs };
   };
   return (await pollUntil(poll, { timeoutMs: renewalTimeoutMs })).runs;
+}
+
+/** Resolves to why a run must not use this state folder: a run that has moved away still writes there. Otherwise to null. */
+export async function movedRunProblem(stateFolder: string): Promise<string | null> {
+  await awaitRenewals();
+  const list = listFolder();
+  for (const file of list === null ? [] : entriesIn(list)) {
+    const { formerStateFolder, pid, cwd, startedAt } = parseObject(readIfThere(file)) ?? {};
+    if (formerStateFolder !== stateFolder || typeof pid !== 'number' || typeof cwd !== 'string') continue;
+    if (isAlive(pid) && system.status(pid)?.startedAt === startedAt)
+      return `a run that has moved to ${cwd} (process ${pid}) still writes to ${stateFolder}: end that run with clusterctl stop in its new folder`;
+  }
+  return null;
 }
 
 function outdatedRuns(): readonly (Origin & { readonly isSuspended: boolean })[] {

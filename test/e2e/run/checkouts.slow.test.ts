@@ -110,3 +110,18 @@ it.concurrent('start --detach says why it has failed on a full disk', async (tes
   const { attempt } = machine(test, { 'disk/.keep': '', 'full.sh': script });
   test.expect(await attempt('.', 'unshare -rm bash full.sh')).toMatch(/cannot save the cluster.*no space.*exit 1$/s);
 });
+
+it.concurrent('commands find their runs after two checkouts swap names, and after a Procfile becomes a link', async (test) => {
+  const { succeed, attempt, status } = machine(test, { 'one/Procfile': idle, 'two/Procfile': idle });
+  const pidIn = async (folder: string) => {
+    await until(async () => (await attempt(folder, 'clusterctl status')).endsWith('exit 0'), { everyMs: 100 });
+    return (await status(folder)).pid;
+  };
+  await succeed('.', `(cd one && ${start}) && cd two && ${start}`);
+  const [one, two] = [await pidIn('one'), await pidIn('two')];
+
+  await succeed('.', 'mv one spare && mv two one && mv spare two');
+  test.expect([await pidIn('one'), await pidIn('two')]).toEqual([two, one]);
+  await succeed('one', 'mv Procfile Procfile.dev && ln -s Procfile.dev Procfile');
+  test.expect(await pidIn('one')).toBe(two);
+});

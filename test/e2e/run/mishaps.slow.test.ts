@@ -82,6 +82,9 @@ it('each command works or says why not, and none reaches another checkout', { ti
     await succeed('row', mishap);
 
     if (folder !== 'row') await cell('clusterctl reset', /no supervisor runs \S+\/row\/Procfile.*exit 1$/s, 'row');
+    if (folder !== 'row')
+      await cell('clusterctl start --detach -f Procfile --members 1', /has moved to \S+\/renamed.*exit 1$/s, 'row');
+    if (mishap.includes('uninstalled')) await cell('clusterctl fault restart etcd1', /is missing.*exit 1$/s);
     await cell('clusterctl test true', refusedTest);
     await cell('clusterctl status', cells.status);
     await cell('clusterctl restart web', cells.restart);
