@@ -5,7 +5,7 @@ import { freePorts } from '../../support/ports.ts';
 import { programOnPath } from '../../support/real-etcd.ts';
 import { chaosProject } from './project.ts';
 
-/** Keeps one connection, and connects again for the first request after a reset. */
+/** Keeps one connection, and connects again for the first request after a reset. With HALF, every second request succeeds without that connection. */
 const web = `let socket = null;
 const connect = () => {
   const own = require('net').connect(process.env.CLUSTERCTL_PORT_CACHE, '127.0.0.1');
@@ -16,7 +16,9 @@ const write = (done) => (socket ??= connect()).once('data', (data) => {
   if (isRefused && process.env.MENDED) socket.destroy();
   done(isRefused ? 500 : 200);
 }).write('*2\\r\\n$4\\r\\nincr\\r\\n$1\\r\\nn\\r\\n');
-const server = require('http').createServer((_, response) => write((status) => response.writeHead(status).end()));
+let requests = 0;
+const serve = (done) => (process.env.HALF && ++requests % 2 ? done(200) : write(done));
+const server = require('http').createServer((_, response) => serve((status) => response.writeHead(status).end()));
 write(() => server.listen(process.env.PORT));`;
 
 const probes = 'probes: { order: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", outage: 6s } }';
@@ -45,6 +47,14 @@ describe.skipIf(programOnPath('redis-server') === null)('stale-primary (needs re
     expect(checks.filter(({ outcome }) => outcome === 'failed')).toMatchObject([{ kind: 'probe' }]);
     const error = "READONLY You can't write against a read only replica.";
     expect(faults).toMatchObject([{ aftermath: { readOnly: { connections: 1, open: 1, error } } }]);
+  });
+
+  it('fails a client whose pool stays partly read-only, although each outage is short', async (context) => {
+    const scenario = `${probes.replace('6s', '3s')}\nsteps: [{ fault: ${fault}, for: 1s }]`;
+    const { checks } = await run(context, scenario, 1, { HALF: '1' });
+    expect(checks.filter(({ outcome }) => outcome === 'failed')).toMatchObject([
+      { detail: expect.stringContaining('web has kept a read-only connection to cache') },
+    ]);
   });
 
   it('passes a mended client, also as the last step without a duration', async (context) => {

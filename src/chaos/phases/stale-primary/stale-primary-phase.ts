@@ -60,7 +60,7 @@ export class StalePrimaryPhase implements BatchPhase<Failover> {
     const unnoticed = (result.outcome === 'passed' ? (result.topology?.calls ?? []) : []).flatMap(
       ({ caller, server, readOnly }) =>
         readOnly?.error != null && readOnly.open > 0
-          ? `after a managed failover, ${caller} has kept a read-only connection to ${server} on which a write had failed, but no check has noticed: let a probe or an action depend on that write`
+          ? `after a managed failover, ${caller} has kept a read-only connection to ${server} on which a write had failed, but no check has failed: let a probe with an outage limit depend on that write`
           : [],
     );
     const texts = [...gaps.map((gap) => `a managed failover has missed connections: ${gap}`), ...unnoticed];

@@ -84,6 +84,8 @@ export class StepContext {
   readonly recoveringProbes = new Map<string, () => boolean>();
   /** The URL, port or command of each `expect` that a step has met, and the time of its good response. */
   readonly metExpectations: { readonly subject: string; readonly atMs: number }[] = [];
+  /** When each step `wait: recovered` has passed. */
+  readonly recoveriesMs: number[] = [];
   /** The variables that describe the last action to commands and URLs. */
   actionVariables: Readonly<Record<string, string>> = {};
   readonly #violated = new AbortController();

@@ -18,7 +18,7 @@ export interface ProbedRun {
   readonly records: readonly FaultRecord[];
   readonly topology: Topology;
   readonly now: Observation;
-  /** When the `expect` of a step got a good response from the probe's own URL, port or command. */
+  /** When `wait: recovered` passed, or the `expect` of a step got a good response from the probe's own URL, port or command. */
   readonly expectedMs: readonly number[];
 }
 

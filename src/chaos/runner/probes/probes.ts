@@ -14,6 +14,7 @@ import { outageEndedByHeal } from './ended-by-heal.ts';
 import { type FollowedFaults, followFaults } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
+import { type StuckPool, stuckPoolOf, stuckWatchMs, withStuckPool } from './stuck-pool.ts';
 
 type ProbesContext = ProbeContext &
   Pick<
@@ -29,6 +30,7 @@ type ProbesContext = ProbeContext &
     | 'lostProbes'
     | 'recoveringProbes'
     | 'metExpectations'
+    | 'recoveriesMs'
     | 'isFromSearch'
     | 'qualify'
     | 'noteViolation'
@@ -151,22 +153,43 @@ export class Probes {
 
   /** Makes the final attempts. Resolves to a check for each polled probe. */
   async judgeAnswers(): Promise<readonly CheckReport[]> {
+    await this.#watchStuckPool();
     this.#ending.abort();
-    const reports = await Promise.all(this.#polls);
+    const polled = await Promise.all(this.#polls);
+    const pool = this.#stuckPool;
+    const reports = polled.map((report, at) => withStuckPool(report, this.#polled[at]?.limits.outageMs ?? null, pool));
     this.#failed = this.#polled.filter((_, at) => reports[at]?.verdict.outcome === 'failed');
     for (const [at, probe] of this.#polled.entries()) this.#warnIfEndedByHeal(probe, reports[at]);
     return this.#checksOf(reports);
   }
 
+  get #stuckPool(): StuckPool | null {
+    const { run, faults } = this.#context;
+    return stuckPoolOf(faults.timeline.records, run.observer.observation().calls ?? []);
+  }
+
+  /** Keeps polling until a read-only connection could fail each probe, unless a probe has failed already. */
+  async #watchStuckPool(): Promise<void> {
+    const { clock, lostProbes } = this.#context;
+    const pool = this.#stuckPool;
+    if (pool === null || this.#ending.signal.aborted || lostProbes.size > 0) return;
+    const limitsMs = this.#polled.flatMap(({ limits }) => limits.outageMs ?? []);
+    const leftMs = pool.healMs + Math.max(...limitsMs) + stuckWatchMs - clock.monotonicMs();
+    if (leftMs > 0) await this.settle(leftMs);
+  }
+
   /** A search chooses short faults on purpose, and tests the failover in other trials. */
   #warnIfEndedByHeal(probe: BoundProbe, report: ProbeReport | undefined): void {
-    const { run, faults, metExpectations, isFromSearch } = this.#context;
+    const { run, faults, metExpectations, recoveriesMs, isFromSearch } = this.#context;
     if (isFromSearch || report?.verdict.outcome !== 'passed' || !report.gaps?.length) return;
     const warning = outageEndedByHeal(probe, report.gaps, {
       records: faults.timeline.records,
       topology: topologyOf(run),
       now: run.observer.observation(),
-      expectedMs: metExpectations.flatMap(({ subject, atMs }) => (subject === targetOf(probe.check) ? atMs : [])),
+      expectedMs: [
+        ...recoveriesMs,
+        ...metExpectations.flatMap(({ subject, atMs }) => (subject === targetOf(probe.check) ? atMs : [])),
+      ].sort((a, b) => a - b),
     });
     if (warning !== null) this.#context.qualify(warning.code, warning.text, 0);
   }

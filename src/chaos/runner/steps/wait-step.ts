@@ -43,6 +43,7 @@ export async function waitFor(
   if (!waited.ok)
     return late(context, startMs, `not within ${withinMs} ms: ${waited.error}${await context.memberTrouble()}`);
 
+  if (until === 'recovered') context.recoveriesMs.push(context.clock.monotonicMs());
   const now = context.run.observer.observation();
   const exceptions = until === 'recovered' ? unrecovered(now) : [];
   return { outcome: 'passed', detail: [`after ${tookMs} ms${reached(until, now)}`, ...exceptions].join('; ') };

@@ -220,3 +220,13 @@ it('ends the wait for a recovery under a fault soon after the probe has missed i
   expect(outcome).toBe('failed');
   expect(faultMs).toBeLessThan(30_000);
 });
+
+it.each([3_000, 3_100, 3_200, 3_300])(
+  'gives no warning if the first good response, after %d ms, has ended the wait for a recovery just before the heal',
+  async (followsMs) => {
+    expect(await run(`steps: [${readme}, { wait: recovered }]`, { followsMs })).toMatchObject({
+      outcome: 'passed',
+      codes: [],
+    });
+  },
+);
