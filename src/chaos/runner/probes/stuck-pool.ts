@@ -32,12 +32,12 @@ export function stuckPoolOf(records: readonly FaultRecord[], calls: readonly Cal
 /** Fails a passed probe that has failed again later than `outageMs` after the heal. */
 export function withStuckPool(report: ProbeReport, outageMs: number | null, pool: StuckPool | null): ProbeReport {
   if (pool === null || outageMs === null || report.verdict.outcome !== 'passed') return report;
-  const when = report.result.bad.find(({ fromMs }) => fromMs > pool.healMs + outageMs);
+  const when = report.result.bad.find(({ toMs }) => toMs > pool.healMs + outageMs);
   if (when === undefined) return report;
 
   const { caller, server } = pool.call;
   const detail =
-    `some requests still fail ${durationText(when.fromMs - pool.healMs)} after the heal, more than ${durationText(outageMs)}, ` +
+    `some requests still fail ${durationText(when.toMs - pool.healMs)} after the heal, more than ${durationText(outageMs)}, ` +
     `and ${caller} has kept a read-only connection to ${server}; ${report.verdict.detail}`;
   return { ...report, verdict: { outcome: 'failed', code: 'not-recovered', detail, when, staysDown: true } };
 }

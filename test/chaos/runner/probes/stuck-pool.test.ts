@@ -7,6 +7,7 @@ const stuck = { connections: 3, open: 1, error: 'READONLY' };
 
 it.each([
   ['a request fails after the limit', [4_000, 9_500], stuck, [3_000], 'failed'],
+  ['an outage begins within the limit, and ends after it', [8_950], stuck, [3_000], 'failed'],
   ['requests fail only within the limit', [4_000, 8_500], stuck, [3_000], 'passed'],
   ['the read-only connections have closed', [9_500], { ...stuck, open: 0 }, [3_000], 'passed'],
   ['no write was refused', [9_500], { ...stuck, error: null }, [3_000], 'passed'],
