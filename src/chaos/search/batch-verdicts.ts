@@ -2,8 +2,9 @@
  * Decides what becomes of each trial of a batch when their stack has ended. Pure. `blame.ts` may later move the blame for
  * a failure to another trial, once repetitions have shown the cause.
  *
- * A trial passes only if the run has recovered from the trial, and no doubt about the run can concern the trial. The
- * trial during which a failure was complete is the failure's suspect. Example: four trials share a stack.
+ * A trial passes only if the run has recovered from the trial, and no undecided or untimed check may be about the trial. A
+ * failure's suspect is the trial during which the check failed, such as the trial in which an outage exceeded its limit.
+ * Example: four trials share a stack.
  *
  *   the run                                        kill a   pause b   cut c        kill all
  *   passes                                         passed   passed    passed       passed
@@ -37,8 +38,9 @@ export interface BatchRun {
   readonly areShort: readonly boolean[];
   /** From how many trials the run has recovered. */
   readonly recovered: number;
-  /** For each failure that gets a finding: from how many trials the run had recovered when the failure was complete. */
+  /** For each failure that gets a finding: from how many trials the run had recovered when the check failed. */
   readonly failedAfter: readonly number[];
+  /** Also counts the failed checks that get no finding of their own. */
   readonly failedChecks: number;
   readonly hasUndecidedCheck: boolean;
   /** A check has observed too little, so a longer run might have passed. */

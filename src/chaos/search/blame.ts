@@ -30,12 +30,14 @@ export interface Suspicion<Move, Tried extends Trial<Move>> {
 
 /** Returns the trial that has the last of the failing moves, or null if no single trial explains the failure. */
 export function culpritOf<Move, Tried extends Trial<Move>>(suspicion: Suspicion<Move, Tried>): Tried | null {
-  const { suspect, begun, moves } = suspicion;
+  const { suspect, begun, moves, nameOf } = suspicion;
   if (begun.length <= 1) return suspect;
   if (moves === null) return null;
 
   const owner = ownerOf(moves.at(-1), suspicion) ?? suspect;
-  return moves.length <= owner.trial.length ? owner : null;
+  const isOwn = (move: Move) =>
+    ownerOf(move, suspicion) === undefined || owner.trial.some((own) => nameOf(own) === nameOf(move));
+  return moves.length <= owner.trial.length && moves.every(isOwn) ? owner : null;
 }
 
 function ownerOf<Move, Tried extends Trial<Move>>(

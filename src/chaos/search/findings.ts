@@ -9,6 +9,9 @@
  *      │ the same work fails without faults, or the shrunk failure has a known cause → the draft is withdrawn
  *   finding      the draft gets those moves, and `blame.ts` decides which trial has failed
  *
+ * Moves are the faults of a trial. Two failures have the same cause if they are crashes with the same error, or if their
+ * phase groups them: for example by the failed check, the kind of failure and the targets of the faults.
+ *
  * Example: "kill db" and "cut db" each make the probe `page` stay down. The first sighting becomes found/page-1.yaml,
  * and fails 3 of 3 runs. The second sighting has the same cause, so both trials have failed, and both name that file.
  *
@@ -193,7 +196,7 @@ export class Findings {
     if (replay !== undefined)
       await this.#list.recall(failure, phase, (script) => replay(script, this.#priorityOf(sighting, cause)));
     const record = this.#report(failure, cause, failure.isRepeated ? undefined : alike);
-    // The next failure that looks like a late comeback at first sight may be an outage that never ends.
+    // A finding of a late recovery stands for no later sighting, because that sighting may be an outage that never ends.
     if (record !== undefined && !record.failure.symptom.isLate) cause.reported = record;
     return ok({ record, moves: failure.isRepeated ? failure.trial : null });
   }
@@ -223,7 +226,7 @@ export class Findings {
   }
 
   #priorityOf(sighting: Sighting, { draft }: Cause): Priority {
-    // After a stale read, the trials go on by a weaker guarantee, so they need not wait.
+    // A failure before any fault blocks all trials, unless a weaker guarantee holds by which the trials can be judged.
     if (sighting.history.length === 0 && sighting.symptom.stillHolds === undefined) return 'start-check';
     const record = draft ?? this.#reportedLike(sighting);
     return record === undefined || this.#list.isUndecided(record) ? 'confirmation' : 'improvement';

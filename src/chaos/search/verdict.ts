@@ -5,8 +5,12 @@
  *   passed         there is no finding, and no qualifier prevents a pass
  *   inconclusive   anything else, such as an outage that there was no time to repeat
  *
+ * A qualifier is a blocker, which always prevents a pass, a warning, which prevents a pass only with `failOnWarnings`, or a
+ * hint. An essential is a fault that the search must have tried, such as the loss of a dependency.
+ *
  * A note is not a finding. The trials bear on the outcome only through their findings and their `OpenWork`, of which each
- * item becomes a blocker. So a pass needs a verdict on each essential, but not on the other trials.
+ * item becomes a blocker. So a pass needs a tried trial for each essential, and no inconclusive trial at all. Other
+ * trials may stay untried.
  *
  * Example: a search without findings has reached its deadline.
  *

@@ -10,6 +10,7 @@ it.each([
   [['kill 3s'], kill],
   [['pause 6s', 'stop 6s'], pair],
   [['kill 6s', 'cut 6s'], null],
+  [['kill 6s', 'stop 6s'], null],
   [null, null],
   [[], suspect],
 ])('if %j fail on a fresh stack, %j is blamed', (moves, culprit) => {
