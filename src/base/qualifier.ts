@@ -99,7 +99,7 @@ const table = {
     level: 'warning',
     isOfStack: true,
     isHarmful: true,
-    meaning: "another run has the same state folder, and gets the test's commands",
+    meaning: "another run has the same state folder, so the test shares that run's data, and may send it commands",
     remedy: 'stop that run, or drop `--state-dir`',
   },
   'other-host': {

@@ -15,6 +15,7 @@ import { unusedPathWarnings } from './read-env.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
 import { openResources } from './resources.ts';
 import { Run, type RunHost } from './run.ts';
+import { sharedStateWarnings } from './sharing/development.ts';
 
 /** Gets everything ready for the processes of the plan, and starts none. `undecided`: a harmful warning has ended the test. */
 export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run, Refusal | 'undecided'>> {
@@ -34,6 +35,7 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
     );
   const moved = plan.options.isIsolated ? null : await movedRunProblem(stateDirOf(plan.options));
   if (moved !== null) return failed(moved);
+  if (plan.options.isIsolated) reportAll(await sharedStateWarnings(stateDirOf(plan.options)), report);
   if (plan.options.history !== null) inheritHistory(sourceOf(plan.options), report);
   const resources = await openResources(plan, report);
   if (!resources.ok) return failed(resources.error);

@@ -246,3 +246,15 @@ describe('a running container', () => {
     );
   });
 });
+
+it.each([
+  [['db'], expect.stringContaining('has the volume pgdata')],
+  [[], null],
+])('with faults on %j, a stopped container of development keeps its volume: %j', async (faulted, refusal) => {
+  const [theirs, own] = [
+    { id: 'a1', mount: 'pgdata' },
+    { id: 'b2', mount: 'pgdata' },
+  ];
+  const { request } = testBeside([theirs, own], [{ ...holding('a1'), faulted }]);
+  expect(await request('start', own)).toEqual(refusal);
+});

@@ -117,7 +117,13 @@ export class ContainerCheck {
       );
       return { ...other, mounts };
     };
-    const others = listing.value.filter(({ id, isAlive }) => isAlive && !this.#own.has(id)).map(withData);
+    const comesBack = (id: string): boolean =>
+      runs.some((run) =>
+        holderOf([run], ({ name, containers }) => containers.includes(id) && run.faulted?.includes(name) === true),
+      );
+    const others = listing.value
+      .filter(({ id, isAlive }) => (isAlive || comesBack(id)) && !this.#own.has(id))
+      .map(withData);
     const own = realMounts(listing.value.find(({ id }) => id === container.id)?.mounts ?? []);
 
     const conflict = mountConflict(

@@ -1,6 +1,7 @@
 /** Finds the runs of `clusterctl start` that this user has, and asks what those runs use. Without such a run, this only reads folders. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { system } from '../../base/system/system.ts';
 import { askSupervisor, mayListen } from '../../supervisor/control/client.ts';
 import { awaitRenewals } from '../../supervisor/control/living-runs.ts';
@@ -8,6 +9,7 @@ import { type Origin, readOrigins } from '../../supervisor/control/origin.ts';
 import { procfileIdentity, realPath, searchedFolders, socketPath, sourceText } from '../../supervisor/control/path.ts';
 import type { FolderMove, Holdings } from '../../supervisor/control/protocol.ts';
 import { isAlive } from '../../supervisor/process/alive.ts';
+import { namesIn } from '../../supervisor/small-files.ts';
 import { procfilesIn } from '../read-procfile.ts';
 
 /** How long a `start` may take to respond. The run lists containers or sockets first. */
@@ -24,6 +26,8 @@ export interface DevelopmentRun {
   readonly holdings: readonly Holdings[] | 'silent' | 'outdated';
   /** Present if the run's folder has moved. The engine still reports the old paths of the run's mounts. */
   readonly moved?: FolderMove;
+  /** The processes that a fault has hit. Their containers come back at the heal. */
+  readonly faulted?: readonly string[];
 }
 
 /** `procfile` is the Procfile of the test, or null. Never rejects. */
@@ -65,7 +69,8 @@ async function ask(origin: Origin, procfile: string | null): Promise<readonly De
   const isOutdated = reply?.ok === false && reply.code === 'unknown-command';
   const holdings = (reply?.ok ? reply.holdings : undefined) ?? (isOutdated ? 'outdated' : 'silent');
   const moved = reply?.ok ? reply.status?.moved : undefined;
-  return [{ ...relationOf(origin, procfile), holdings, ...(moved && { moved }) }];
+  const faulted = reply?.ok ? (reply.status?.faults ?? []).flatMap(({ targets }) => targets) : [];
+  return [{ ...relationOf(origin, procfile), holdings, faulted, ...(moved && { moved }) }];
 }
 
 function relationOf(
@@ -88,6 +93,24 @@ export async function askPorts({
     const published = typeof holdings === 'string' ? [] : (holdings.find((one) => one.name === name)?.published ?? []);
     return { name, entry, ports: [...new Set([...listening.map(({ port }) => port), ...published])] };
   });
+}
+
+/** Resolves to a warning if a run of `start` keeps its data in the state folder of a test. */
+export async function sharedStateWarnings(stateDir: string): Promise<readonly Qualifier[]> {
+  const runs = namesIn(stateDir).length === 0 ? [] : await askDevelopment(null);
+  const warnings = runs.map(async ({ pid, socket, holdings }) => {
+    const reply =
+      holdings === 'silent' ? null : await askSupervisor(socket, { command: 'environment' }, responseTimeoutMs);
+    // A run that the folder identifies is noticed at the control socket.
+    const used = reply?.ok && reply.status.source !== realPath(stateDir) ? reply.environment?.stateDir : undefined;
+    return used !== undefined && realPath(used) === realPath(stateDir)
+      ? qualifier(
+          'other-run',
+          `clusterctl start (process ${pid}) keeps its data in ${stateDir} too: stop that run, or drop --state-dir`,
+        )
+      : [];
+  });
+  return (await Promise.all(warnings)).flat();
 }
 
 /** Returns the first run with a process that fits, and that process. */
