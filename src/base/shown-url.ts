@@ -34,6 +34,8 @@ const passwordPatterns = [
   // An API key as the user name, without a password.
   /((?:--user[ =]|\s-u )["']?)([\w.-]{16,})(?=:(?:[\s"']|$))/g,
   /("password": *")((?:[^"\\\n]|\\.)+)/gi,
+  // An object as Node or Python prints it.
+  /(\bpassword'?: ')((?:[^'\\\n]|\\.)+)/gi,
   new RegExp(`((?:password|passwd)=|--(?:new-user-)?password +)${value}`, 'gi'),
   new RegExp(
     String.raw`((?:--user[ =]|\s-u |\buser add |ETCDCTL_USER(?:=|: ))["']?[\w.@-]+:|(?<![\w/.-])root:)(?!//)${value}`,

@@ -2,6 +2,7 @@
 
 import { qualifier } from '../base/qualifier.ts';
 import { err, type Result } from '../base/result.ts';
+import { maskPasswords } from '../base/shown-url.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Report } from '../run/report.ts';
 import type { Run } from '../run/run.ts';
@@ -51,6 +52,6 @@ export async function becomeReady(
     );
   }
   complain(reason);
-  quoteOutput(words);
+  quoteOutput(maskPasswords(words));
   return err(type === 'late' ? exitCode.timedOut : exitCode.failed);
 }

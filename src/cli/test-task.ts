@@ -92,10 +92,9 @@ export class TestTask implements RunTask {
     const mayRun = ready.ok && !run.ending.aborted && run.refusal === null;
     const code = mayRun ? await this.#runCommand(run) : ready.ok ? exitCode.failed : ready.error;
     if (mayRun) await run.calls.look();
-    // A failed start and a stopped run have already printed their cause.
     if (mayRun && !this.#isAbandoned) await judgeTest();
     const hasFailed = code !== exitCode.ok || this.#warnings.preventPass;
-    if (this.#needsSummary(run, mayRun ? hasFailed : code === exitCode.timedOut)) await this.#summarize(run);
+    if (this.#needsSummary(run, mayRun ? hasFailed : !ready.ok)) await this.#summarize(run);
     this.#recorder?.close();
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.
     if (this.#interruptedBy !== null) return signalCode(this.#interruptedBy);

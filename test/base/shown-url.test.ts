@@ -8,6 +8,10 @@ it.each([
   ['unix://a@b', 'unix://a@b'],
 ])('%s is shown as %s', (url, shown) => expect(shownUrl(url)).toBe(shown));
 
+it.each(["{ password: '***' }", "{'password': '***'}"])('masks the password in the printed object %s', (masked) =>
+  expect(maskPasswords(masked.replace('***', 'a b'))).toBe(masked),
+);
+
 it.each([
   'http://me@example.org:***@localhost/',
   '{ run: "psql postgres://localhost/db?password=***&ssl=1" }',

@@ -71,6 +71,28 @@ describe('a process that changes data outside the state folder', () => {
   );
 });
 
+it('a test does not start in the state folder of a running start', async () => {
+  write({ Procfile: 'web: touch "$CLUSTERCTL_STATE_DIR/rows"; exec sleep 1000' });
+  await clusterctl(0, 'start --detach');
+  const { stderr } = await clusterctl(3, `test ${strict} --state-dir .clusterctl touch ran`).finally(() =>
+    clusterctl(0, 'stop'),
+  );
+  expect(stderr).toMatch(/keeps its data in \S+ too: .*--accept-warnings other-run\n$/s);
+  expect(exists('ran')).toBe(false);
+});
+
+it("a failed start prints the other processes' last lines, and no password", async () => {
+  write({
+    Procfile: `db: echo wrong version; touch said; exec sleep 1000\nweb: cat config; exit 1`,
+    config: "{ password: 'hunter2' }\n",
+    'clusterctl.yaml': 'processes: { db: { ready: { exec: test -e said } }, web: { dependsOn: [db], ready: port } }',
+  });
+  const { stderr } = await clusterctl(1, 'test true');
+  expect(stderr).toContain('wrong version');
+  expect(stderr).toContain('password:');
+  expect(stderr).not.toContain('hunter2');
+});
+
 describe('a command within a test', () => {
   it('adds the warnings about its fault to the list, and prints any other warning as a hint', async () => {
     write({ Procfile: 'web: MODE=a exec sleep 1000' });
