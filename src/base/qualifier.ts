@@ -435,7 +435,8 @@ const table = {
   'literal-reference': {
     level: 'hint',
     isWarningOutsideTests: true,
-    meaning: 'a reference or a command after a `$` in [an env file](env-files.md) reaches the processes as text',
+    meaning:
+      'a reference or a command after a `$` in [an env file](env-files.md) reaches the processes as text, under rules other than `compose`',
     remedy: 'set `envRules: compose` if the message says so, write the value itself, or put it in single quotes',
   },
   'ignored-env-text': {

@@ -13,7 +13,10 @@ export const variableSections: readonly HelpSection[] = [
         'A port of another process, such as CLUSTERCTL_PORT_WEB (the first replica), _WEB_2 or _WEB_ADMIN',
       ],
       ['CLUSTERCTL_ENDPOINTS', 'The client URLs of the etcd members, separated by commas'],
-      ['CLUSTERCTL_STATE_DIR', 'The folder for the data of this run; it exists before a process starts'],
+      [
+        'CLUSTERCTL_STATE_DIR',
+        "The folder for this run's data; it exists before a process starts. The command of test needs clusterctl exec to get it",
+      ],
       ['CLUSTERCTL_RUN', 'In tests and scenarios: makes clusterctl commands act on this run'],
       [
         'CLUSTERCTL_RUN_FLAGS',

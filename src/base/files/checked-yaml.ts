@@ -107,12 +107,17 @@ function complaintsOf(issue: core.$ZodIssue, above: YamlPath, format: YamlFormat
   const about = (of: YamlPath, message: string) => (format.nameOf(of) === '' ? '' : `${format.nameOf(of)}: `) + message;
   if (issue.code === 'unrecognized_keys') {
     const known = format.keysAt(path);
+    const hintFor = (key: string): string => {
+      const parents = known.filter((parent) => format.keysAt([...path, parent]).includes(key));
+      const misplaced = parents.length === 0 ? '' : `${key} is a key below ${parents.join(' or ')}; `;
+      return `${misplaced}known are ${known.join(', ')}`;
+    };
     return issue.keys.map((key) => ({
       path: [...path, key],
       target: 'key',
       message: about(path, `unknown key ${key}`),
       unknownKey: key,
-      ...(known.length > 0 && { hint: `known are ${known.join(', ')}` }),
+      ...(known.length > 0 && { hint: hintFor(key) }),
     }));
   }
   if (issue.code === 'invalid_key') {

@@ -27,7 +27,7 @@ const example = '--link web=db';
 export const stalePrimary: FaultKind<StalePrimaryCommand> = {
   type: 'stale-primary',
   usage: 'stale-primary',
-  summary: 'Fail a database over: new connections stay read-only',
+  summary: 'Fail PostgreSQL or Redis over: new connections stay read-only',
   example: `stale-primary ${example} --for 3s`,
   operands: 'flags',
   flags: { link: scopeFlags.link, member: scopeFlags.member },

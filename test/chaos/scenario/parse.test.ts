@@ -133,6 +133,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
       'steps: [{ wait: new-leadr }]',
       /^a\.yaml:1:17: wait: expected leader, new-leader, caught-up, healed, recovered, or a duration/,
     ],
+    ['procfile: P\nsteps: [{ wait: 1s }]', /unknown key procfile \(procfile is a key below cluster; known are name, /],
     ['steps: [{ wait: 5s..1s }]', /^a\.yaml:1:17: wait: expected leader/],
     ['steps: [{ fault: kill leader, fro: 3s }]', /^a\.yaml:1:31: unknown key fro \(known are fault, for, /],
     ['steps: [{ repeat: 2, do: [{ fault: kill }] }]', /^a\.yaml:1:36: fault kill: missing target/],
