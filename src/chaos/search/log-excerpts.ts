@@ -6,6 +6,7 @@ import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
 import type { ProcessOutput } from '../result/result.ts';
 import { crashErrorOf, crashFramesOf, errorWord } from '../runner/logs/crash-error.ts';
+import { shapeOf } from '../runner/logs/line-shape.ts';
 
 export interface FailedLog extends ProcessOutput {
   /** If `lines` continue after the verdict: the last lines before the verdict. Empty if those lines are unknown. */
@@ -89,14 +90,6 @@ function isMessage(line: string): boolean {
 
 function isIndented(line: string): boolean {
   return /^\s/.test(line);
-}
-
-/** Returns a text that is equal for lines that differ only in numbers and ids. */
-export function shapeOf(line: string): string {
-  return line
-    .replace(/clusterctl-[\w-]+/g, '')
-    .replace(/[\w-]+/g, (word) => (/\d|^\w{32,}$/.test(word) ? '0' : word))
-    .replace(/\s+/g, ' ');
 }
 
 function shown(text: string): string {

@@ -3,7 +3,7 @@
 import { raceTitles } from '../result/race.ts';
 import { type CheckResult, concernOf, type FaultPeriod, type ScenarioResult, spanOf } from '../result/result.ts';
 import { comparisonKey } from '../result/write-comparison.ts';
-import { shapeOf } from './log-excerpts.ts';
+import { shapeOf } from '../runner/logs/line-shape.ts';
 
 /** In the order in which one type tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { PowerPhase } from '../../../src/chaos/phases/power/power-phase.ts';
 import { type CheckReport, moment, type ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
-import { shapeOf } from '../../../src/chaos/search/log-excerpts.ts';
+import { shapeOf } from '../../../src/chaos/runner/logs/line-shape.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { membersOf } from '../runner/clusters/fake-cluster.ts';
@@ -143,8 +143,9 @@ describe('a member that does not start after a power failure', () => {
 
   it('makes later sequences and the storm restart by a kill, and the search says so once', async () => {
     const defect = behind(crashAfterPowerFailure(0), failing(secondVote, lostWrite));
-    const { findings, files, lines, runs, prints } = await simulateRaftSearch(defect, options);
+    const { findings, files, lines, runs, prints, summary } = await simulateRaftSearch(defect, options);
     expect(findings).toMatchObject([{ check: 'lost writes' }, { severity: 'crash' }]);
+    expect(summary).toMatch(/\d+ trials had plain kills in place of power failures/);
     expect(findings.map(({ file }) => losesPower(files.get(file)))).toEqual([false, true]);
     expect(lines.filter(({ text }) => text.includes('by a kill'))).toHaveLength(1);
 

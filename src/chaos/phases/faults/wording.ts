@@ -92,9 +92,15 @@ function summarySentences(all: readonly FaultEntry[], namesMax: number): readonl
   const sequences = run.flatMap(({ trial }) => sequencesIn(trial));
   const tried = new Set([...verbsOf(run), ...sequences.flatMap(sequenceVerbs)]);
   const untried = [...verbsOf(all)].filter((verb) => !tried.has(verb)).sort();
+  const plain = run.filter(({ trial }) => trial.some((move) => move.type !== 'fault' && move.hasPlainKills)).length;
   return [
     `Tried ${sharesText(entries)}${inconclusiveClause(entries)}.`,
     ...cutOffSentences(entries, trialWords, namesMax),
+    ...(plain === 0
+      ? []
+      : [
+          `${counted(plain, 'trial')} had plain kills in place of power failures: search again once the crash is fixed.`,
+        ]),
     ...(leftOut === 0 ? [] : [`The plan leaves out ${counted(leftOut, 'more single fault')}.`]),
     ...(untried.length === 0 ? [] : [`Never tried: ${firstOf(untried, namesMax)}.`]),
   ];

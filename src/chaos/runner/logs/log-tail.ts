@@ -4,6 +4,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { abridged } from '../../../base/shortened.ts';
 import { crashErrorOf, crashFramesOf, errorWord } from './crash-error.ts';
+import { shapeOf } from './line-shape.ts';
 
 /** The most that is read from the end of a log, regardless of its size. */
 const tailBytesMax = 256 * 1024;
@@ -43,15 +44,23 @@ export function gistOf(lines: readonly string[]): string {
 }
 
 /**
- * Returns the part of the gist that says why a process has exited: the error of its trace, or else the last line that
- * names an error, or else the last line. Undefined if the process has printed nothing, or if a signal has left the
- * process no time to print.
+ * Returns the part of the gist that says why a process has exited: the error of its trace, or else the lines that name
+ * an error, or else the last line. Undefined if the process has printed nothing, or if a signal has left the process no
+ * time to print.
+ *
+ * All errors count, because different crashes may end with the same line, such as "Error: server stopped". An error that
+ * the process has printed before, such as "failed to heartbeat", is left out if there is a new error.
  */
 export function exitErrorOf(lines: readonly string[], signal: string | null): string | undefined {
   if (crashErrorOf(lines) !== undefined || crashFramesOf(lines).length > 0) return gistOf(lines);
   if (signal !== null && signal !== 'SIGABRT') return undefined;
   const last = lines.slice(-gistLines).filter((line) => line.trim() !== '');
-  return last.findLast((line) => errorWord.test(line)) ?? last.at(-1);
+  const errors = last.filter((line) => errorWord.test(line));
+  if (errors.length === 0) return last.at(-1);
+
+  const earlierShapes = new Set(lines.slice(0, -gistLines).map(shapeOf));
+  const newErrors = errors.filter((line) => !earlierShapes.has(shapeOf(line)));
+  return (newErrors.length > 0 ? newErrors : errors).join(' / ');
 }
 
 /** Splits output into lines, without newlines and colours. */

@@ -14,6 +14,9 @@ it('returns only whole lines from the end of a large log', ({ onTestFinished }) 
 
 it.each([
   [['GET /', 'FATAL: no manifest', 'shutting down'], null, 'FATAL: no manifest'],
+  [['GET /', 'FATAL: no manifest', 'Error: stopped'], null, 'FATAL: no manifest / Error: stopped'],
+  [['ERROR: peer 1 is down', 'GET /', 'ERROR: peer 2 is down', 'FATAL: no manifest'], null, 'FATAL: no manifest'],
+  [['FATAL: no manifest', 'bye', 'start', 'FATAL: no manifest', 'bye'], null, 'FATAL: no manifest'],
   [['GET /', 'the index is damaged', ''], null, 'the index is damaged'],
   [['GET /', 'assertion n > 0 does not hold'], 'SIGABRT', 'assertion n > 0 does not hold'],
   [['GET /'], 'SIGSEGV', undefined],
