@@ -91,7 +91,9 @@ it('does not run the command if something cannot start, and says what', async ()
   writeFileSync(join(place.cwd, 'Procfile'), 'web: echo no port; exit 4\n');
   const run = test('touch', 'ran');
   expect((await run.ended).code).toBe(1);
-  expect(run.stderr).toBe('clusterctl: web exited with code 4, so not everything can be ready\n  no port\n');
+  expect(run.stderr).toMatch(
+    /^clusterctl: web exited with code 4, so not everything can be ready\n {2}no port\nclusterctl: the last events /,
+  );
   expect(existsSync(join(place.cwd, 'ran'))).toBe(false);
   nothingIsLeftOf(run);
 });
