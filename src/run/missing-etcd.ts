@@ -10,7 +10,7 @@ import { processSettings } from './process-settings.ts';
 
 const bundled = ['etcd', 'etcdctl', 'etcdutl'];
 
-/** Returns a warning for each such path. A missing etcd is no error, because another process may still build the program. */
+/** Returns a warning for each such path. A missing etcd is not an error, because another process may still build the program. */
 export function missingEtcdWarnings(specs: readonly Spec[], config: Config, options: RunOptions): Qualifier[] {
   const texts = specs.flatMap((spec) => {
     const [word, program] = [programWord(spec.command), programOf(spec.command)];

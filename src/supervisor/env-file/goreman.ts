@@ -80,7 +80,7 @@ export class GoremanParser {
     this.#draft.add(start, { ...added, ...(literal && { literal }) }, this.#sources);
   }
 
-  /** Call this after the expansion of the text. A `$name` counts only if the file has set the variable: `pa$word` is no reference. */
+  /** Call this after the expansion of the text. A `$name` counts only if the file has set the variable: `pa$word` is not a reference. */
   #literalOf(text: string): Assignment['literal'] {
     const isSet = ([, name = '']: RegExpMatchArray) => this.#literals.has(name);
     return (
