@@ -3,7 +3,7 @@
  */
 
 import { randomInt } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
@@ -52,7 +52,8 @@ export async function isolatedRun(
     stateDir,
     folders,
     removeFolders() {
-      for (const folder of folders) rmSync(folder, { recursive: true, force: true });
+      // A history that could not be created may have a file among its parents, which `force` does not excuse.
+      for (const folder of folders.filter(existsSync)) rmSync(folder, { recursive: true, force: true });
     },
   };
 }

@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { isolatedData, isolatedRun } from '../../src/run/isolated.ts';
 import { defaultOptions } from '../../src/run/options.ts';
 import { releasePort } from '../../src/supervisor/ports/claims.ts';
@@ -21,6 +21,14 @@ it('an etcd with data of its own leaves the log of the environment alone', () =>
     ETCD_DATA_DIR: '/own',
     ETCD_WAL_DIR: undefined,
   });
+});
+
+it('removes its state folder although the log history has no place', async () => {
+  vi.stubEnv('XDG_STATE_HOME', import.meta.filename);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const run = await isolatedRun({ ...defaultOptions, basePort: 6100 });
+  run.removeFolders();
+  expect(existsSync(run.stateDir)).toBe(false);
 });
 
 it('no process gets a PORT that browsers refuse', async () => {
