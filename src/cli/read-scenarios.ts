@@ -1,19 +1,16 @@
 /** Reads and lints the scenarios of a command line. The scenarios' warnings are printed, and stay in each file's `qualifiers`. */
 
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { formatProblem, noticeOf } from '../base/files/problem.ts';
 import { errnoText } from '../base/go/errno.ts';
 import { isQualifier, noticeText } from '../base/notice.ts';
 import type { Hint, Qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWords } from '../base/shell-word.ts';
-import { tryOr } from '../base/try-or.ts';
 import { errorsAndWarnings } from '../chaos/runner/lint/lint.ts';
 import type { ClusterFlags } from '../chaos/runner/options/run-options.ts';
 import type { Step } from '../chaos/scenario/scenario.ts';
 import { readScenarioFile, type ScenarioFile } from '../chaos/scenario-file.ts';
-import { notesFolder } from '../chaos/search/result.ts';
+import { emptyFolderText } from '../chaos/scenario-folder.ts';
 import { bareShareWarning } from '../faults/planning/bare-share.ts';
 import { repeatedFlagHints } from '../faults/planning/parse.ts';
 import { reportAll } from '../run/report.ts';
@@ -25,19 +22,6 @@ export function clusterFlags(flags: ClusterFlags & RemoteValues): ClusterFlags {
   // Scenarios resolve this path against the working folder.
   const procfile = flags.procfile === '-' ? '/dev/stdin' : flags.procfile;
   return { ...flags, procfile, remote: remoteOptions(flags, process.cwd()) };
-}
-
-/** Returns the YAML files in a folder, sorted by name, or the path itself if the path is not a folder with YAML files. */
-export function scenarioFilesAt(path: string): readonly string[] {
-  const names = tryOr(() => readdirSync(path), []).filter((name) => /^(?!\.|clusterctl\.).*\.ya?ml$/.test(name));
-  names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
-  return names.length === 0 ? [path] : names.map((name) => join(path, name));
-}
-
-/** Whether a search has written only notes into this folder. */
-export function hasOnlyNotes(path: string): boolean {
-  const hasScenarios = (folder: string) => scenarioFilesAt(folder)[0] !== folder;
-  return !hasScenarios(path) && hasScenarios(join(path, notesFolder));
 }
 
 /** Reads all scenarios, or says what is wrong with them. The error has the problems of each file. */
@@ -85,7 +69,6 @@ function readScenario(file: string): Result<ScenarioFile, readonly string[]> {
   try {
     return readScenarioFile(file);
   } catch (error) {
-    const isEmptyFolder = tryOr(() => statSync(file).isDirectory(), false) && scenarioFilesAt(file).includes(file);
-    return err([`${file}: ${errnoText(error)}${isEmptyFolder ? ', and has no scenarios (*.yaml)' : ''}`]);
+    return err([`${file}: ${emptyFolderText(file) ?? errnoText(error)}`]);
   }
 }

@@ -72,7 +72,7 @@ function clearRuns(folder: string): void {
 
 /** Returns false if there is none. */
 function deleteEvidence(folder: string): boolean {
-  const evidence = evidenceIn(folder, new Set(readdirSync(folder)));
+  const evidence = evidenceNames(folder);
   for (const name of all) if (evidence.includes(name)) rmSync(join(folder, name), { recursive: true, force: true });
   rmSync(join(folder, markName), { force: true });
   return evidence.length > 0;
@@ -88,6 +88,11 @@ export function makeDataFolder(folder: string): string {
 
 function mark(folder: string, names: readonly string[]): void {
   writeFileSync(join(folder, markName), `${names.join('\n')}\n`);
+}
+
+/** Returns the names in a folder that hold the evidence of a run. */
+export function evidenceNames(folder: string): readonly string[] {
+  return evidenceIn(folder, new Set(readdirSync(folder)));
 }
 
 function evidenceIn(folder: string, present: ReadonlySet<string>): readonly string[] {

@@ -3,12 +3,13 @@
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { openFaults } from '../../chaos/scenario/ending.ts';
 import type { ScenarioFile } from '../../chaos/scenario-file.ts';
+import { scenarioFilesAt } from '../../chaos/scenario-folder.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
 import { exitCode } from '../exit-codes.ts';
 import { described } from '../flags.ts';
 import { printResult } from '../output.ts';
-import { clusterFlags, readScenarios, scenarioFilesAt } from '../read-scenarios.ts';
+import { clusterFlags, readScenarios } from '../read-scenarios.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 import { warn } from '../warn.ts';
 

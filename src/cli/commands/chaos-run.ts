@@ -6,20 +6,18 @@ import { dirname, join } from 'node:path';
 import { errnoText } from '../../base/go/errno.ts';
 import { type Hint, qualifier } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
-import { ok } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { clearFolder, folderName } from '../../chaos/evidence/folder.ts';
 import { junitXml } from '../../chaos/evidence/junit.ts';
 import { type Outcome, type ScenarioResult, severest } from '../../chaos/result/result.ts';
-import { notesFolder } from '../../chaos/search/result.ts';
+import { scenarioFilesAt } from '../../chaos/scenario-folder.ts';
 import { ChaosScreen } from '../chaos-screen.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
-import { clusterFlags, hasOnlyNotes, readScenarios, scenarioFilesAt, withHints } from '../read-scenarios.ts';
+import { clusterFlags, readScenarios, withHints } from '../read-scenarios.ts';
 import { type Played, play } from '../scenario-play.ts';
 import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
@@ -77,13 +75,7 @@ in what was recorded until then.`,
 async function runScenarios(files: readonly string[], flags: OwnValues, hints: readonly Hint[]): Promise<number> {
   if (flags.linger !== null && !flags['fail-fast']) return misused('--linger requires --fail-fast');
   const ofCluster = clusterFlags(flags);
-  const skipped = files.filter(hasOnlyNotes);
-  for (const folder of skipped)
-    complain(
-      `${folder} has only notes, which are skipped: clusterctl chaos run ${shellWord(join(folder, notesFolder))} runs them`,
-    );
-  const paths = files.filter((file) => !skipped.includes(file)).flatMap(scenarioFilesAt);
-  const read = skipped.length > 0 && paths.length === 0 ? ok([]) : await readScenarios(paths, ofCluster);
+  const read = await readScenarios(files.flatMap(scenarioFilesAt), ofCluster);
   if (!read.ok) return exitCode.usage;
   const stepless = read.value.filter(({ scenario }) => scenario.steps.length === 0);
   for (const { file } of stepless)

@@ -74,7 +74,7 @@ describe.skipIf(programOnPath('redis-server') === null)('stale-primary (needs re
       /note: order stays down after cache fails over.*a write got: READONLY.*a lifetime below 1s/s,
     );
     expect(read('found/notes/stale-primary-cache-1.yaml')).toContain(`{ fault: ${fault}, for: 3s }`);
-    expect(await chaos('run found', 0)).toContain('found has only notes');
+    expect(await chaos('run found', 2)).toContain('found: has only notes');
   });
 
   it('a fair scenario without faults reports the protocol of the link, and its writes', async (context) => {
