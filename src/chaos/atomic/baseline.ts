@@ -2,8 +2,7 @@
 
 import { groupBy } from '../../base/group-by.ts';
 import { regularSites, sitesOf, type Trace } from '../call-sites.ts';
-import { mergedAnswers } from '../scenario/answers.ts';
-import type { AtomicPlan } from '../scenario/scenario.ts';
+import { type Answers, mergedAnswers } from '../scenario/answers.ts';
 import { backgroundOf, foreignTimers } from './background.ts';
 import { deferredFilter, factsOf, withExemption, withExpiries, withOperations } from './classify.ts';
 import { isIncidental, type RoleOf, roleByName } from './default-answers.ts';
@@ -11,7 +10,7 @@ import type { ExecutionRecord } from './journal.ts';
 import type { BaselineFacts, ExpectedWrite, Queue, WriteFacts } from './model.ts';
 import { unreadDatabaseOf } from './opaque-writes.ts';
 import { queuesOf } from './queues.ts';
-import { type Rule, rulesFor, rulingOn } from './rules/rule.ts';
+import { type Rule, rulingOn } from './rules/rule.ts';
 import { ruleTable } from './rules/table.ts';
 import {
   amountOf,
@@ -26,7 +25,6 @@ import {
 } from './writes.ts';
 
 export interface Baseline extends BaselineFacts {
-  /** Those that apply with its `plan`. */
   readonly rules: readonly Rule[];
 }
 
@@ -35,8 +33,6 @@ export interface BaselineOptions {
   readonly rules?: readonly Rule[] | undefined;
   /** The scenario checks the data with `expect`. */
   readonly hasExpect?: boolean;
-  /** A search judges, and not `chaos run`. Its plan is strict. */
-  readonly isSearch?: boolean;
   /** The writes that recur independently of executions, and that `idle` may lack. */
   readonly timers?: readonly CommittedWrite[];
 }
@@ -47,14 +43,8 @@ type Executions = readonly (readonly CommittedWrite[])[];
 export function baselineOf(
   records: readonly ExecutionRecord[],
   idle: Trace,
-  given: AtomicPlan,
-  {
-    roleOf = roleByName,
-    rules: table = ruleTable,
-    hasExpect = false,
-    isSearch = false,
-    timers = [],
-  }: BaselineOptions = {},
+  given: Answers,
+  { roleOf = roleByName, rules = ruleTable, hasExpect = false, timers = [] }: BaselineOptions = {},
 ): Baseline {
   const plan = {
     ...given,
@@ -63,7 +53,6 @@ export function baselineOf(
       records.flatMap(({ writes }) => writes),
     ),
   };
-  const rules = rulesFor(table, !plan.isStrict ? 'lenient' : isSearch ? 'search' : 'strict');
   const { sites } = regularSites(records.map(({ unchecked }) => sitesOf(unchecked, idle)));
   const foreign = foreignTimers(timers, records);
   const background = backgroundOf(idle, sites, foreign);

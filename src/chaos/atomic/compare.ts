@@ -133,12 +133,6 @@ function withoutAllowed(all: Amounts, baseline: Baseline, execution: OwnExecutio
   return { ...all, missing, written: unallowed('written', missing), doubled: unallowed('doubled', missing) };
 }
 
-/** Returns why a scenario without `strict` only notes the difference, or null if the difference fails the check. */
-export function noteOf(difference: Difference, { rules }: Baseline): string | null {
-  const ruling = rulingOn(rules, 'note', difference);
-  return ruling?.effect === 'note' ? ruling.sentence : null;
-}
-
 /** Returns the missing writes that `comesLater` allows, although their job may have been completed. */
 export function ambiguousLosses(baseline: Baseline, compared: ComparedExecution): readonly ExpectedWrite[] {
   const execution = ownExecutionOf(baseline, compared);

@@ -62,6 +62,6 @@ export function isIncidental(role: Role | null): boolean {
   return role !== null && role !== 'queue';
 }
 
-export function snakeCase(name: string): string {
+function snakeCase(name: string): string {
   return (name.replace(/([a-z])([A-Z])/g, '$1_$2').match(/[a-z\d]+/gi) ?? []).join('_').toLowerCase();
 }

@@ -54,7 +54,7 @@ export function hasUsualLastValue(write: ExpectedWrite, { remaining }: OwnExecut
 }
 
 /** Whether the execution has made this kind of write with more different keys or values than usual. */
-export function hasOtherContent({ kind, max }: ExpectedWrite, { remaining }: OwnExecution): boolean {
+function hasOtherContent({ kind, max }: ExpectedWrite, { remaining }: OwnExecution): boolean {
   return new Set(remaining.filter((write) => write.kind === kind).map(contentOf)).size > max;
 }
 
@@ -103,10 +103,10 @@ export function unreadCallIn(
     .at(0)?.what;
 }
 
-function isBackgroundCall(call: TracedCall, { plan, background, queues }: BaselineFacts): boolean {
+function isBackgroundCall(call: TracedCall, { background, queues }: BaselineFacts): boolean {
   const isBackground = (write: CommittedWrite): boolean =>
     background.hasTimer(write) || queues.some((queue) => isQueueCall(write, queue));
-  return plan.isStrict && writesIn([call]).some((write) => write.verb === 'opaque' && isBackground(write));
+  return writesIn([call]).some((write) => write.verb === 'opaque' && isBackground(write));
 }
 
 /** Looks for a compensation: a refund, a cancelled order, stock that is put back, or a delete that may cascade. */
@@ -144,7 +144,7 @@ export function storedJobFor(
   baseline: BaselineFacts,
   execution: OwnExecution,
 ): CommittedWrite | undefined {
-  const { writes, outboxes, background, plan } = baseline;
+  const { writes, outboxes, background } = baseline;
   // The usual job is stored, and has not reached its usual last state.
   const isPending = (outbox: ExpectedWrite): boolean => {
     const isEarlier = writes.findIndex(({ kind }) => kind === outbox.kind) < writes.indexOf(missing);
@@ -165,9 +165,7 @@ export function storedJobFor(
   // A worker's write is missing, and the action has made its usual unreadable call, such as a job library's script.
   const mayHaveQueued = ({ verb, isDeferred, kind, min }: ExpectedWrite): boolean =>
     missing.isDeferred && verb === 'opaque' && !isDeferred && min > 0 && amountOf(execution.writes, kind) >= min;
-  const completed = baseline.queues.find(
-    (queue) => plan.isStrict && jobStateOf(missing, queue, execution) === 'completed',
-  );
+  const completed = baseline.queues.find((queue) => jobStateOf(missing, queue, execution) === 'completed');
   const isCompleted = (outbox: ExpectedWrite): boolean =>
     completed?.states.some((state) => isSameTarget(state, outbox)) === true;
   return (

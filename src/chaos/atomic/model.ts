@@ -3,7 +3,6 @@
 import type { Trace } from '../call-sites.ts';
 import type { AtomicCode } from '../result/write-comparison.ts';
 import type { Answers } from '../scenario/answers.ts';
-import type { AtomicPlan } from '../scenario/scenario.ts';
 import type { Background } from './background.ts';
 import type { Role, RoleOf } from './default-answers.ts';
 import type { ExecutionRecord } from './journal.ts';
@@ -95,7 +94,7 @@ export interface BaselineFacts {
   readonly unchecked: Trace;
   /** The writes of each request of the action's command. Null if its requests cannot be told apart. */
   readonly requests: ReadonlyMap<string, readonly ExpectedWrite[]> | null;
-  readonly plan: AtomicPlan;
+  readonly plan: Answers;
   readonly roleOf: RoleOf;
   readonly idle: Trace;
   readonly background: Background;
@@ -138,15 +137,11 @@ export interface Difference extends Amounts {
 export type QuestionType =
   'job' | 'opaque' | 'undone' | 'upsert' | 'leftover' | 'requests' | 'response' | 'insertion' | 'ambiguous';
 
-/** What a question is in a scenario without `strict`. `RuleOf.lenient` explains the values. */
-export type LenientQuestion = 'note' | 'fails' | 'off' | 'only' | 'search';
-
 /** Why a difference is a question. */
 export interface QuestionReason {
   /** That of the rule. */
   readonly id: string;
   readonly type?: QuestionType;
-  readonly lenient: LenientQuestion;
   /** Completes "missing orders, but". */
   readonly text: string;
   /** The answers that declare the difference harmless. */

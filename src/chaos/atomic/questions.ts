@@ -28,9 +28,6 @@ export function questionAbout(
     const key: Answer = side === 'missing' && rule.type === 'job' ? 'comesLater' : answer;
     reasons.push({ ...rule, text, answers: mergedAnswers({ [key]: [write.target] }) });
   }
-  // A write that fails a scenario must not become a note beside a write that is one.
-  const severest = reasons.find(({ lenient }) => lenient === 'fails') ?? reasons[0];
-  return severest === undefined
-    ? null
-    : { ...severest, answers: mergedAnswers(...reasons.map(({ answers }) => answers)) };
+  const [first] = reasons;
+  return first === undefined ? null : { ...first, answers: mergedAnswers(...reasons.map(({ answers }) => answers)) };
 }

@@ -109,13 +109,10 @@ export function ambiguousLossLine({ caller, target }: ExpectedWrite): string {
 }
 
 /** Names the timers that `limitLines` lacks. */
-export function timerLines(
-  { background, queues, plan }: Baseline,
-  timers: readonly CommittedWrite[],
-): readonly string[] {
+export function timerLines({ background, queues }: Baseline, timers: readonly CommittedWrite[]): readonly string[] {
   const isNamed = (write: CommittedWrite): boolean =>
     (background.hasWrite(write) && !background.isToldApart(write)) || queues.some((queue) => isQueueCall(write, queue));
-  const ignored = timers.filter((write) => plan.isStrict && background.hasTimer(write) && !isNamed(write));
+  const ignored = timers.filter((write) => background.hasTimer(write) && !isNamed(write));
   return [...groupBy(ignored, ({ caller }) => caller)].map(
     ([caller, writes]) =>
       `not compared: the timers of ${caller} (${unique(writes.map(({ target }) => target)).join(', ')})`,
@@ -137,7 +134,7 @@ export function limitLines(
   { writes, unchecked, idle, plan, queues }: Baseline,
   files: readonly (Unchecked & { readonly process: string })[],
 ): readonly string[] {
-  const unreadQueues = queues.filter(({ calls }) => plan.isStrict && calls.length > 0);
+  const unreadQueues = queues.filter(({ calls }) => calls.length > 0);
   const isOnQueue = (write: CommittedWrite): boolean => unreadQueues.some((queue) => isQueueCall(write, queue));
   const idleWrites = writesIn(idle).filter((write) => !isOnQueue(write));
   const exempt = [

@@ -3,13 +3,10 @@
 import { deferredFilter, factsOf, withExemption } from '../atomic/classify.ts';
 import { isNamedLikeQueue, roleByName } from '../atomic/default-answers.ts';
 import type { WriteFacts } from '../atomic/model.ts';
-import { type Rule, rulesFor, rulingOn } from '../atomic/rules/rule.ts';
+import { type Rule, rulingOn } from '../atomic/rules/rule.ts';
 import { ruleTable } from '../atomic/rules/table.ts';
 import { type CommittedWrite, isSameTarget } from '../atomic/writes.ts';
 import { mergedAnswers } from '../scenario/answers.ts';
-
-/** A step with `overlap` judges as a search does, with or without `strict`. */
-export const raceRules = rulesFor(ruleTable, 'search');
 
 /** Returns a function that states the facts about a write. `executions` have the writes of the action, and of its workers. */
 export function classifierOf(
@@ -37,7 +34,7 @@ export function classifierOf(
 export function isData(
   facts: WriteFacts,
   require: readonly string[] = [],
-  rules: readonly Rule[] = raceRules,
+  rules: readonly Rule[] = ruleTable,
 ): boolean {
   const answers = mergedAnswers({ require });
   const write = withExemption(facts, answers, rules);

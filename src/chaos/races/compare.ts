@@ -6,11 +6,12 @@ import { withExpiries, withOperations } from '../atomic/classify.ts';
 import { isIncidental, roleByName } from '../atomic/default-answers.ts';
 import type { WriteFacts } from '../atomic/model.ts';
 import type { Rule } from '../atomic/rules/rule.ts';
+import { ruleTable } from '../atomic/rules/table.ts';
 import type { CommittedWrite } from '../atomic/writes.ts';
 import { insertedRowsIn, isOverwrite, isSameTarget } from '../atomic/writes.ts';
 import type { RaceDifference } from '../result/race.ts';
 import { type Answers, mergedAnswers } from '../scenario/answers.ts';
-import { classifierOf, isData, raceRules } from './classify.ts';
+import { classifierOf, isData } from './classify.ts';
 
 /** What two executions have left. */
 export interface PairRecord {
@@ -38,7 +39,7 @@ export function compareRace(
   controls: readonly PairRecord[],
   pair: PairRecord,
   given: Answers,
-  rules = raceRules,
+  rules: readonly Rule[] = ruleTable,
 ): RaceDifference | null {
   const answers = withOperations(given, pair.writes);
   const assumed = (record: PairRecord) => withInsertedRows(record, (target) => answers.require.includes(target));

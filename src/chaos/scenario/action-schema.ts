@@ -23,7 +23,7 @@ export const atomicSchema = z.strictObject({
   strict: z
     .boolean({ error: 'expected true or false' })
     .optional()
-    .describe('Let chaos run judge as a search does: an open question is inconclusive'),
+    .describe('Has no effect. Stored findings contain it'),
 });
 
 export const actionSchema = z

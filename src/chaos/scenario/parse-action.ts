@@ -2,9 +2,9 @@
 import { invariant } from '../../base/assert.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import type { RawAction } from './action-schema.ts';
-import { mergedAnswers } from './answers.ts';
+import { type Answers, mergedAnswers } from './answers.ts';
 import { scenarioChecks } from './parse-probes.ts';
-import type { ActionPlan, AtomicPlan } from './scenario.ts';
+import type { ActionPlan } from './scenario.ts';
 
 export function actionOf(name: string, raw: RawAction): ActionPlan {
   const { http, headers, body = '', status, timeout = http === undefined ? '1m' : '10s', settleWithin = '10s' } = raw;
@@ -29,8 +29,7 @@ export function actionOf(name: string, raw: RawAction): ActionPlan {
   };
 }
 
-function atomicOf(raw: RawAction['atomic'] = false): AtomicPlan | null {
+function atomicOf(raw: RawAction['atomic'] = false): Answers | null {
   if (raw === false) return null;
-  const { strict = false, ...answers } = raw === true ? {} : raw;
-  return { ...mergedAnswers(answers), isStrict: strict };
+  return mergedAnswers(raw === true ? {} : raw);
 }

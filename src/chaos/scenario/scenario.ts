@@ -151,7 +151,7 @@ export interface ActionPlan {
   readonly settleWithinMs: number;
   /** A command that runs before each run, with the same id. */
   readonly prepare: string | null;
-  readonly atomic: AtomicPlan | null;
+  readonly atomic: Answers | null;
 }
 
 /** A second run, which starts while a fault holds the first. */
@@ -163,11 +163,6 @@ export interface Overlap {
    * run keeps renewing.
    */
   readonly stallMs: number | null;
-}
-
-export interface AtomicPlan extends Answers {
-  /** Judges as a search does. Otherwise most questions are notes, on which scenarios of 0.4.0 rely. */
-  readonly isStrict: boolean;
 }
 
 /** Returns the variables that describe an action's last run to checks. The default applies before the first run. */

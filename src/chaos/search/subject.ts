@@ -186,9 +186,10 @@ export function scenarioText(
   if (demandsNoProgress) removeLimits(document, scenario);
   for (const { name, atomic } of scenario.actions) {
     if (atomic === null) continue;
-    const strict = { strict: 'true', ...Object.fromEntries(givenAnswers(mergedAnswers(atomic, { mayRemain }))) };
+    const answers = givenAnswers(mergedAnswers(atomic, { mayRemain }));
+    const node = document.createNode(answers.length === 0 ? 'true' : Object.fromEntries(answers), { flow: true });
     // The actions of other trials run before and after the faults, so there is nothing to compare.
-    if (isQuiet) document.setIn(['actions', name, 'atomic'], document.createNode(strict, { flow: true }));
+    if (isQuiet) document.setIn(['actions', name, 'atomic'], node);
     else document.deleteIn(['actions', name, 'atomic']);
   }
   if (settleMs !== undefined && !document.has('settle')) document.set('settle', `${settleMs}ms`);

@@ -27,8 +27,6 @@ export interface Write {
   readonly isRelative?: true;
   /** An upsert in MySQL has inserted a row. Equal if the server has reported the same insert id. */
   readonly insertedRow?: Digest;
-  /** This insert has the form of an upsert that overwrites, but does not supply its conflict column. */
-  readonly hasUpsertForm?: true;
   /**
    * What the wire does not show:
    * - `insertion`: whether the upsert or update has found an equal row, or has inserted a row or stored another value.

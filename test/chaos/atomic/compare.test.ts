@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { baselineOf } from '../../../src/chaos/atomic/baseline.ts';
-import { compare, noteOf } from '../../../src/chaos/atomic/compare.ts';
+import { compare } from '../../../src/chaos/atomic/compare.ts';
 import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
 import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { comparisonOf, limitLines, problemOf } from '../../../src/chaos/atomic/words.ts';
@@ -8,7 +8,7 @@ import { anyCall, type Call, inOneCommit, learned, noLists, recordOf, write } fr
 
 function verdictOf(baseline: ReturnType<typeof learned>, calls: readonly Call[], hasSucceeded: boolean): string {
   const difference = compare(baseline, { ...recordOf(calls, 9), hasSucceeded });
-  return difference === null ? 'atomic' : noteOf(difference, baseline) === null ? difference.code : 'note';
+  return difference === null ? 'atomic' : difference.question === null ? difference.code : 'question';
 }
 
 const order = write('insert', 'orders');
@@ -61,27 +61,27 @@ const uncache: Call = (id) => ({
 const unqueue = write('delete', 'outbox');
 const unanswered: Call = (id) => ({ ...item(id), committed: [], unchecked: [{ reason: 'outcome', what: 'it' }] });
 
-describe('compare without strict', () => {
+describe('compare', () => {
   it.each<[string, string, Call[], Call[]]>([
     ['atomic', 'nothing is written', [order, item], []],
     ['atomic', 'everything is written', [order, item], [order, item]],
     ['half-done', 'a table is missing', [order, item], [order]],
     ['half-done', 'the time of the payment is missing', [order, paidAt], [order]],
     ['half-done', 'slow timers queue a job and run a script', [order, item], [order, timerJob, timerScript]],
-    ['half-done', 'a session of the domain is missing', [order, training], [order]],
+    ['half-done', 'a session of the domain is missing', [markedOrder, training], [markedOrder]],
     ['half-done', 'a row is missing', [item, item], [item]],
     ['half-done', 'stock is taken without an order', [take, order], [take]],
-    ['half-done', 'stock is overwritten without an order', [setStock, order], [setStock]],
+    ['question', 'stock is overwritten without an order', [setStock, order], [setStock]],
     ['half-done', 'rows are deleted and not replaced', [untag, tag], [untag]],
     ['half-done', 'a table only begins with a word of bookkeeping', [booking, item], [booking]],
     ['half-done', 'the order is deleted and the stock stays taken', [take, order, item], [take, order, unorder]],
     ['half-done', 'a commit that replaces a row is missing', [order, swap], [order]],
     ['half-done', 'a commit that replaces a member is missing', [order, inOneCommit(member, unmember)], [order]],
     ['half-done', 'a row is added and the old one stays', [order, seat, unseat], [order, seat]],
-    ['note', 'a member is added and the old one stays', [order, member, unmember], [order, member]],
+    ['half-done', 'a member is added and the old one stays', [order, member, unmember], [order, member]],
     ['half-done', 'only a row remains that every run deletes', [seat, order, unseat], [seat]],
     ['atomic', 'a temporary row is deleted', [seat, order, unseat], [seat, unseat]],
-    ['note', 'an outbox row of the same process waits', [order, outbox, unqueue], [order, outbox]],
+    ['question', 'an outbox row of the same process waits', [order, outbox, unqueue], [order, outbox]],
     ['atomic', 'a commit with a temporary key is missing', [order, inOneCommit(cached, uncache)], [order]],
     ['atomic', 'a session remains', [session, order, write('delete', 'django_session')], [session]],
     ['half-done', 'the job is not queued', [order, push, pop], [order]],
@@ -98,12 +98,12 @@ describe('compare without strict', () => {
     ],
     ['atomic', 'a poll does the work of the lost job', [order, push, pop, mail], [order, mail]],
     ['half-done', 'the stock is not overwritten', [order, setStock], [order]],
-    ['note', 'only a shared row and a cache entry are missing', [order, recent, cached], [order]],
-    ['note', 'the delete may cascade', [order, item, charge], [order, item, unorder]],
-    ['note', 'a script of the action has not run', [order, timerScript], [order]],
-    ['note', 'the stock is put back', [take, order], [take, putBack]],
-    ['note', 'the charge is refunded', [charge, order], [charge, refund]],
-    ['note', 'the outcome of the missing write is unknown', [order, item], [order, unanswered]],
+    ['half-done', 'only a shared row and a cache entry are missing', [order, recent, cached], [order]],
+    ['question', 'the delete may cascade', [order, item, charge], [order, item, unorder]],
+    ['question', 'a script of the action has not run', [order, timerScript], [order]],
+    ['question', 'the stock is put back', [take, order], [take, putBack]],
+    ['question', 'the charge is refunded', [charge, order], [charge, refund]],
+    ['question', 'the outcome of the missing write is unknown', [order, item], [order, unanswered]],
   ])('says %s of a failed run when %s', (verdict, _, clean, trial) => {
     expect(verdictOf(learned(clean), trial, false)).toBe(verdict);
   });
@@ -130,11 +130,11 @@ describe('compare without strict', () => {
     ['atomic', 'idempotent writes are repeated', [counter, paid], [counter, counter, paid, paid]],
     ['atomic', 'rows are replaced twice', [untag, tag], [untag, tag, untag, tag]],
     ['atomic', 'a second row lacks the id of the run', [markedOrder], [markedOrder, order]],
-    ['note', 'its own row is upserted again with a new token', [upsert('a')], [upsert('a'), upsert('b')]],
-    ['note', 'a cache entry is lost', [order, cached], [order]],
-    ['note', 'the outbox row waits', [order, outbox, mail, sent], [order, outbox]],
-    ['note', 'the job waits in its queue', [order, push, pop, mail], [order, push]],
-    ['note', 'the failed request is put into an outbox', [order, charge], [order, outbox]],
+    ['question', 'its own row is upserted again with a new token', [upsert('a')], [upsert('a'), upsert('b')]],
+    ['not-done', 'a cache entry is lost', [order, cached], [order]],
+    ['question', 'the outbox row waits', [order, outbox, mail, sent], [order, outbox]],
+    ['question', 'the job waits in its queue', [order, push, pop, mail], [order, push]],
+    ['question', 'the failed request is put into an outbox', [order, charge], [order, outbox]],
   ])('says %s of a successful run when %s', (verdict, _, clean, trial) => {
     expect(verdictOf(learned(clean), trial, true)).toBe(verdict);
   });
@@ -162,10 +162,10 @@ describe('compare without strict', () => {
     expect(verdictOf(baseline, [order, push, pop], true)).toBe('atomic');
   });
 
-  it('only notes that a poll and a job have set the same value', () => {
+  it('asks if a poll and a job have set the same value', () => {
     const welcome = (key: string) => write('update', 'orders', { key, value: 'true' }, 'worker');
     const byId: Call = (id) => welcome(String(id))(id);
-    expect(verdictOf(learned([order, byId]), [order, welcome('all'), byId], true)).toBe('note');
+    expect(verdictOf(learned([order, byId]), [order, welcome('all'), byId], true)).toBe('question');
   });
 
   it.each<[string, string, (others: Call[]) => Call[]]>([
@@ -195,7 +195,7 @@ describe('compare without strict', () => {
     ['not-done', 'both are missing after a success', [order], true],
     ['atomic', 'both are there', [order, seat, unseat], true],
     ['atomic', 'nothing is written', [], false],
-    ['note', 'both are repeated', [order, seat, unseat, seat, unseat], true],
+    ['done-twice', 'both are repeated', [order, seat, unseat, seat, unseat], true],
   ])('says %s of an insert and a delete in require when %s', (verdict, _, trial, hasSucceeded) => {
     const baseline = learned([order, seat, unseat], [], { accept: [], require: ['seats'] });
     expect(verdictOf(baseline, trial, hasSucceeded)).toBe(verdict);

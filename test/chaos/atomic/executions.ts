@@ -3,8 +3,8 @@
 import { baselineOf } from '../../../src/chaos/atomic/baseline.ts';
 import type { RoleOf } from '../../../src/chaos/atomic/default-answers.ts';
 import { writesIn } from '../../../src/chaos/atomic/writes.ts';
+import type { Answers } from '../../../src/chaos/scenario/answers.ts';
 import { mergedAnswers } from '../../../src/chaos/scenario/answers.ts';
-import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
 import type { TracedCall } from '../../../src/faults/model/call.ts';
 import type { Write } from '../../../src/faults/model/write.ts';
 
@@ -19,7 +19,7 @@ export const anyCall = {
   atMs: 0,
   wasPending: false,
 };
-export const noLists: AtomicPlan = { ...mergedAnswers(), isStrict: false };
+export const noLists: Answers = mergedAnswers();
 
 export function write(verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call {
   return (id) => {
@@ -98,7 +98,7 @@ export function recordOf(calls: readonly Call[], id: number) {
 export function learned(
   clean: readonly Call[],
   idle: readonly Call[] = [],
-  plan: Partial<AtomicPlan> = {},
+  plan: Partial<Answers> = {},
   roleOf?: RoleOf,
 ) {
   const records = [1, 2, 3].map((id) => recordOf(clean, id));

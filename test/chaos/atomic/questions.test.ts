@@ -9,13 +9,13 @@ import type { RoleOf } from '../../../src/chaos/atomic/default-answers.ts';
 import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
 import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { comparisonOf, questionOf } from '../../../src/chaos/atomic/words.ts';
-import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
+import type { Answers } from '../../../src/chaos/scenario/answers.ts';
 import type { Write } from '../../../src/faults/model/write.ts';
 import { sweep } from '../../support/sweep.ts';
 import { type Call, inOneCommit, learned, noLists, own, recordOf, unread, write } from './executions.ts';
 
-const strict = (clean: readonly Call[], plan: Partial<AtomicPlan> = {}, roleOf?: RoleOf) =>
-  learned(clean, [], { ...plan, isStrict: true }, roleOf);
+const strict = (clean: readonly Call[], plan: Partial<Answers> = {}, roleOf?: RoleOf) =>
+  learned(clean, [], plan, roleOf);
 const runOf = (calls: readonly Call[], hasSucceeded: boolean) => ({ ...recordOf(calls, 9), hasSucceeded });
 
 function verdictOf(baseline: Baseline, calls: readonly Call[], hasSucceeded: boolean): string {
@@ -94,7 +94,7 @@ describe.each<[string, string, Call[], Call[], boolean]>([
 ])('the verdict %s, when %s,', (verdict, _, clean, trial, hasSucceeded) => {
   it('follows the answers that it prints', () => {
     const baseline = strict(clean);
-    const answered = (plan: Partial<AtomicPlan>) => verdictOf(strict(clean, plan), trial, hasSucceeded);
+    const answered = (plan: Partial<Answers>) => verdictOf(strict(clean, plan), trial, hasSucceeded);
     expect(answered({})).toBe(verdict);
     const difference = compare(baseline, runOf(trial, hasSucceeded));
     if (difference?.question === null) expect(answered(comparisonOf(difference, baseline).answers)).toBe('atomic');
@@ -210,7 +210,7 @@ it.each([
   const baseline = baselineOf(
     [1, 2, 3].map((id) => journal.recordOf(id)),
     [],
-    { ...noLists, isStrict: true },
+    noLists,
   );
   expect(verdictOf(baseline, [order], true)).toBe(verdict);
 });
@@ -223,7 +223,7 @@ it('asks about a worker that stops halfway while the command polls for it', () =
     return { ...record, writes, hasSucceeded: false };
   };
   const records = [1, 2, 3].map((id) => polled([order, invoice, receipt], id));
-  const baseline = baselineOf(records, [], { ...noLists, isStrict: true });
+  const baseline = baselineOf(records, [], noLists);
   expect(compare(baseline, polled([order, invoice], 9))?.question?.type).toBe('requests');
 });
 
@@ -232,7 +232,7 @@ describe('the rows that prepare has inserted', () => {
     baselineOf(
       [1, 2, 3].map((id) => ({ ...recordOf(clean, id), prepared: recordOf([item], id).writes })),
       [],
-      { ...noLists, isStrict: true },
+      noLists,
     );
   const deleted = (count: number) => own('delete', 'items', { count });
 

@@ -5,7 +5,7 @@ import { ambiguousLosses, compare } from '../../../src/chaos/atomic/compare.ts';
 import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
 import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { limitLines, questionOf } from '../../../src/chaos/atomic/words.ts';
-import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
+import type { Answers } from '../../../src/chaos/scenario/answers.ts';
 import { type Call, hit, late, noLists, own, recordOf, script, unread, withClause, write } from './executions.ts';
 
 const [order, invoice] = [own('insert', 'orders'), own('insert', 'invoices', {}, 'worker')];
@@ -49,17 +49,16 @@ const libraries = {
   },
 } satisfies Record<string, Library>;
 
-function baselineFor(clean: readonly Call[], plan: Partial<AtomicPlan> = {}, idle: readonly Call[] = []) {
+function baselineFor(clean: readonly Call[], plan: Partial<Answers> = {}, idle: readonly Call[] = []) {
   const records = [1, 2, 3].map((id) => recordOf(clean, id));
   return baselineOf(
     records,
     idle.map((call) => call(0)),
-    { ...noLists, isStrict: true, ...plan },
-    { isSearch: true },
+    { ...noLists, ...plan },
   );
 }
 
-function judged(clean: readonly Call[], trial: readonly Call[], plan: Partial<AtomicPlan> = {}, hasSucceeded = true) {
+function judged(clean: readonly Call[], trial: readonly Call[], plan: Partial<Answers> = {}, hasSucceeded = true) {
   const baseline = baselineFor(clean, plan);
   const execution = { ...recordOf(trial, 9), hasSucceeded, isFaulted: true };
   const difference = compare(baseline, execution);
@@ -166,7 +165,7 @@ it('a quick worker stays a worker if its poll comes first in an execution withou
   const queued = [order, unread()];
   const worked = [...queued, claim, poll, invoice, unjob];
   const records = [worked, [poll, ...worked, poll], [...worked, poll]].map((calls, at) => recordOf(calls, at + 1));
-  const baseline = baselineOf(records, [], { ...noLists, isStrict: true, ...answered }, { isSearch: true });
+  const baseline = baselineOf(records, [], { ...noLists, ...answered });
   const judge = (calls: readonly Call[]) =>
     compare(baseline, { ...recordOf([...queued, ...calls], 9), hasSucceeded: true, isFaulted: true });
   expect(judge([hit('lose-response', claim), poll])).toBeNull();
@@ -276,7 +275,7 @@ describe('a timer', () => {
   const judgedWith = (timer: Call, clean: readonly Call[], trial: readonly Call[]) => {
     const timers = timersIn(at(11_000, timer), at(16_000, timer));
     const records = [1, 2, 3].map((id) => recordOf(clean, id));
-    const baseline = baselineOf(records, [], { ...noLists, isStrict: true }, { timers });
+    const baseline = baselineOf(records, [], noLists, { timers });
     return compare(baseline, { ...recordOf(trial, 9), hasSucceeded: true })?.code ?? 'pass';
   };
   const [debit, sweep] = [script('debit', 'web'), script('sweep', 'web')];

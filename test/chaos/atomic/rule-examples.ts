@@ -1,7 +1,7 @@
 /** One example for each rule of the judge: the verdict with the rule, and the verdict without it. */
 
 import type { RuleId } from '../../../src/chaos/atomic/rules/table.ts';
-import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
+import type { Answers } from '../../../src/chaos/scenario/answers.ts';
 import {
   type Call,
   encrypted,
@@ -15,7 +15,7 @@ import {
   write,
 } from './executions.ts';
 
-export type Verdict = 'pass' | 'note' | 'question' | 'finding';
+export type Verdict = 'pass' | 'question' | 'finding';
 
 export interface RuleExample {
   /** The calls of each execution without faults. In a race, those of each control. */
@@ -27,8 +27,7 @@ export interface RuleExample {
   readonly prepare?: readonly Call[];
   readonly trial: readonly Call[];
   readonly outcome: 'succeeded' | 'failed' | 'overlapped';
-  /** `isStrict` is true by default. */
-  readonly plan?: Partial<AtomicPlan>;
+  readonly plan?: Partial<Answers>;
   /** The loss of any write fails the action. */
   readonly isVital?: true;
   readonly hasExpect?: true;
@@ -79,7 +78,6 @@ const inserted =
 const mayInsert = write('put', 'payments', { ambiguity: 'insertion' });
 const merge = own('update', 'profiles', { isRelative: true, ambiguity: 'concatenation' });
 const getItem = own('send', 'POST / GetItem', { store: 'http', ambiguity: 'operation' });
-const lenient = { isStrict: false };
 
 /** The execution has succeeded, or has failed, with these calls. */
 const succeeded = (...trial: readonly Call[]) => ({ trial, outcome: 'succeeded' }) as const;
@@ -89,7 +87,6 @@ const overlapped = (...trial: readonly Call[]) => ({ trial, outcome: 'overlapped
 const excuses = { verdicts: ['pass', 'finding'] } as const;
 const insists = { verdicts: ['finding', 'pass'] } as const;
 const asks = { verdicts: ['question', 'finding'] } as const;
-const notes = { plan: lenient, verdicts: ['note', 'finding'] } as const;
 
 export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
   'late-opaque': { verdicts: ['pass', 'question'], clean: [script, order], ...succeeded(script, order, late(script)) },
@@ -204,7 +201,6 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
   opaque: { ...asks, clean: [script, order], ...failed(script) },
   replaced: { ...asks, clean: [order, item], ...succeeded(order, own('put', 'items')) },
   'second-job': { ...asks, clean: [order, job], ...succeeded(order, job, job) },
-  'rewritten-upsert': { ...notes, clean: [inserted('a', 'a')], ...succeeded(inserted('a', 'a'), inserted('b', 'b')) },
   'inserted-again': {
     verdicts: ['finding', 'question'],
     clean: [inserted('a', 'a')],
@@ -236,14 +232,4 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
   },
   'ambiguous-concatenation': { ...asks, clean: [merge], ...succeeded(merge, merge) },
   'ambiguous-operation': { ...asks, clean: [getItem, order], ...succeeded(getItem, getItem, order) },
-
-  'doubled-quantity': {
-    verdicts: ['finding', 'note'],
-    plan: lenient,
-    clean: [upsert('stock', 'a')],
-    ...succeeded(upsert('stock', 'a'), upsert('stock', 'b')),
-  },
-  'noted-question': { ...notes, clean: [charge, order], ...failed(charge, refund) },
-  accompanying: { ...notes, clean: [funds, order], ...failed(funds) },
-  afterthought: { ...notes, clean: [order, funds], ...succeeded(order) },
 };

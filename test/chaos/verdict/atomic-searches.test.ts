@@ -71,8 +71,7 @@ it('a search is inconclusive until its question is answered', async () => {
     expect.stringContaining('a failed action leaves buckets updated behind'),
   ]);
   const outcomeWith = async (answers: Partial<Answers>) =>
-    (await simulateSearch({ ...limited, atomic: answersLine(answers).replace('atomic: {', '{ strict: true,') }))
-      .outcome;
+    (await simulateSearch({ ...limited, atomic: answersLine(answers).replace('atomic: ', '') })).outcome;
   expect([await outcomeWith(question.harmless), await outcomeWith(question.harmful)]).toEqual(['passed', 'failed']);
 });
 

@@ -48,17 +48,17 @@ describe('a fault in a step of its own', () => {
 });
 
 describe('an atomic action', () => {
-  const lenient = { atomic: 'true', storesIds: true };
+  const atomic = { atomic: 'true', storesIds: true };
 
-  it('passes if only a write remains without which it succeeds, and fails if it needs that write', async () => {
+  it.each(['true', '{ strict: true }', '{ strict: false }'])('has one judge with atomic: %s', async (value) => {
     const commits = ['update users', orders];
-    const draw = { ...lenient, commits, calls: commits };
-    expect(await run({ ...draw, optionalCall: 'update users' }, trial('request'))).toContain('passed');
-    expect(await run(draw, trial('request'))).toEqual(['failed', expect.stringContaining('half done')]);
+    const draw = { ...atomic, atomic: value, commits, calls: commits, optionalCall: 'update users' };
+    expect(await run(draw, trial('request'))).toEqual(['inconclusive', expect.stringContaining('mayRemain')]);
+    expect(await run({ ...draw, atomic: '{ mayRemain: [users] }' }, trial('request'))).toContain('passed');
   });
 
   it('is done twice when a retry follows its response', async () => {
-    expect(await run({ ...lenient, commits: [orders], variant: 'late-retry' }, trial('response'))).toEqual([
+    expect(await run({ ...atomic, commits: [orders], variant: 'late-retry' }, trial('response'))).toEqual([
       'failed',
       expect.stringContaining('done twice'),
     ]);

@@ -38,7 +38,7 @@ export interface SearchDraw extends Shop {
   /** The contents of the key `explore`. */
   readonly explore: string;
   readonly isProbed?: boolean;
-  /** The value of the key `atomic`, if the shop has `commits`. The default is `{ strict: true }`. */
+  /** The value of the key `atomic`, if the shop has `commits`. The default is `true`. */
   readonly atomic?: string;
   /** Damaged data outlives its stack. */
   readonly keepsData?: boolean;
@@ -100,7 +100,7 @@ export const plainDraw: SearchDraw = {
 };
 
 function scenarioFor(draw: SearchDraw, rest: string): Scenario {
-  const atomic = 'commits' in draw && (draw.atomic ?? '{ strict: true }');
+  const atomic = 'commits' in draw && (draw.atomic ?? 'true');
   return scenarioOf(`actions: { order: { exec: curl order, timeout: 10s, settleWithin: ${draw.settleWithinMs}ms, atomic: ${atomic} } }
 ${'commits' in draw ? '' : 'expect: { exec: audit }'}
 ${draw.isProbed ? 'probes: { health: { exec: health } }' : ''}

@@ -61,7 +61,7 @@ function scoreOf(
 ): Omit<Score, 'application' | 'action'> {
   const isDamaged = ({ id }: RecordedRun): boolean => labels.some(({ runs, damage }) => damage && runs.includes(id));
   const verdicts = stacks.flatMap(({ faultless, idle, timers = [], hidesRequests, vital, runs }) => {
-    const learned = baselineOf(faultless, idle, { ...mergedAnswers(), isStrict: true }, { isSearch: true, timers });
+    const learned = baselineOf(faultless, idle, mergedAnswers(), { timers });
     const baseline = withVital({ ...learned, ...(hidesRequests && { requests: null }) }, vital);
     return runs.map((run) => ({ run, baseline, difference: compare(baseline, run) }));
   });

@@ -6,9 +6,7 @@ import type {
   Amount,
   Amounts,
   BaselineFacts,
-  Difference,
   ExpectedWrite,
-  LenientQuestion,
   OwnExecution,
   QuestionType,
   Queue,
@@ -48,8 +46,6 @@ interface Stages {
     case: ExecutionCase & { answer: Answer; amounts: Amounts; problem: RequestProblem | null };
     effect: 'question' | 'finding';
   };
-  /** Does a difference fail a scenario without `strict`? Without a rule, it does. */
-  note: { case: Difference; effect: 'note' | 'finding' };
 }
 
 export type Stage = keyof Stages;
@@ -58,13 +54,6 @@ export type CaseOf<S extends Stage> = Readonly<Stages[S]['case']>;
 export type RuleOf<S extends Stage> = {
   readonly stage: S;
   readonly id: string;
-  /**
-   * What becomes of the rule in a scenario without `strict`:
-   * - `same`: it applies as in a search. `off`: it does not apply. `only`: it applies nowhere else.
-   * - `note`: its question is a note. `fails`: its question fails the check, unless a rule of the stage `note` applies.
-   * - `search`: it applies only in a search, so that such a difference fails a saved scenario even with `strict`.
-   */
-  readonly lenient: S extends 'question' ? LenientQuestion : 'same' | 'off' | 'only';
   readonly effect: Stages[S]['effect'];
   /** The reason, as users read it. That of a question completes "missing orders, but". */
   readonly sentence: string | ((subject: CaseOf<S>) => string);
@@ -75,18 +64,6 @@ export type Rule = { [S in Stage]: RuleOf<S> }[Stage];
 
 /** The rule that has decided a case. */
 export type Ruling<S extends Stage> = Omit<RuleOf<S>, 'when' | 'sentence'> & { readonly sentence: string };
-
-/** For each way of judging, the values of `lenient` whose rules do not apply. */
-const skipped: Readonly<Record<'search' | 'strict' | 'lenient', readonly Rule['lenient'][]>> = {
-  search: ['only'],
-  strict: ['only', 'search'],
-  lenient: ['off', 'search'],
-};
-
-/** Returns the rules of a search, or of a scenario with or without `strict`. */
-export function rulesFor(rules: readonly Rule[], mode: keyof typeof skipped): readonly Rule[] {
-  return rules.filter(({ lenient }) => !skipped[mode].includes(lenient));
-}
 
 /** Returns the first rule of the stage whose condition holds, or null. */
 export function rulingOn<S extends Stage>(rules: readonly Rule[], stage: S, subject: CaseOf<S>): Ruling<S> | null {

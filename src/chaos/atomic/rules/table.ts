@@ -9,7 +9,6 @@
 import {
   hasLeftover,
   hasLostExpiry,
-  hasOtherContent,
   hasUsualLastValue,
   insertsMoreRows,
   isBesideMissingDelete,
@@ -22,7 +21,6 @@ import {
   unfinishedJobFor,
   unreadCallIn,
 } from '../evidence.ts';
-import { isAfterthought, isQuantity, mayAccompany } from '../lenient.ts';
 import { isQueueCall } from '../queues.ts';
 import { isOverwrite, isSameTarget } from '../writes.ts';
 import type { Rule } from './rule.ts';
@@ -38,7 +36,6 @@ export const ruleTable = [
     // An opaque write has neither id nor value, so only its time tells it from the script of a slow timer.
     when: ({ write, mayBeLate }) => write.verb === 'opaque' && write.isLate && !mayBeLate,
     effect: 'ignore',
-    lenient: 'same',
     sentence: 'an unreadable call after the end of the action',
   },
   {
@@ -47,7 +44,6 @@ export const ruleTable = [
     // A retry repeats these calls and a lost claim omits them, so only the effect of the job can be compared.
     when: ({ write, queues }) => queues.some((queue) => isQueueCall(write, queue)),
     effect: 'ignore',
-    lenient: 'off',
     sentence: "a worker's unreadable call to its queue",
   },
   {
@@ -55,7 +51,6 @@ export const ruleTable = [
     id: 'timer',
     when: ({ write, background }) => background.hasTimer(write),
     effect: 'ignore',
-    lenient: 'off',
     sentence: 'it recurs independently of executions',
   },
   {
@@ -64,7 +59,6 @@ export const ruleTable = [
     // All opaque writes on one link look alike, so an idle poll would otherwise excuse a whole database.
     when: ({ write, background }) => background.isToldApart(write),
     effect: 'compare',
-    lenient: 'off',
     sentence: 'the sweep has told its call from the idle ones',
   },
   {
@@ -72,7 +66,6 @@ export const ruleTable = [
     id: 'background',
     when: ({ write, background }) => background.hasWrite(write),
     effect: 'ignore',
-    lenient: 'same',
     sentence: 'background work',
   },
 
@@ -82,7 +75,6 @@ export const ruleTable = [
     id: 'accepted',
     when: ({ write, answers }) => answers.accept.includes(write.target),
     effect: 'ignore',
-    lenient: 'same',
     sentence: 'accepted',
   },
   {
@@ -90,7 +82,6 @@ export const ruleTable = [
     id: 'irregular',
     when: ({ write }) => !write.isRegular,
     effect: 'ignore',
-    lenient: 'same',
     sentence: 'not in every execution',
   },
   {
@@ -98,7 +89,6 @@ export const ruleTable = [
     id: 'required',
     when: ({ write, answers }) => answers.require.includes(write.target),
     effect: 'require',
-    lenient: 'same',
     sentence: 'required',
   },
   {
@@ -106,7 +96,6 @@ export const ruleTable = [
     id: 'purpose',
     when: ({ write }) => write.isPurpose,
     effect: 'require',
-    lenient: 'same',
     sentence: 'the action writes nothing else',
   },
   {
@@ -114,7 +103,6 @@ export const ruleTable = [
     id: 'left-to-expect',
     when: ({ write }) => write.isLeftToExpect,
     effect: 'ignore',
-    lenient: 'off',
     sentence: 'unreadable, so expect must check them',
   },
   {
@@ -123,7 +111,6 @@ export const ruleTable = [
     // A session may have an expiry, and the action may renew it before the delete, but a logout must still remove it.
     when: ({ write }) => write.isPrepared && write.store !== 'sql' && !write.isInOutbox,
     effect: 'compare',
-    lenient: 'off',
     sentence: 'it deletes a key that prepare has created',
   },
   {
@@ -131,7 +118,6 @@ export const ruleTable = [
     id: 'expires',
     when: ({ write }) => write.alwaysExpires,
     effect: 'ignore',
-    lenient: 'same',
     sentence: 'expires',
   },
   {
@@ -139,7 +125,6 @@ export const ruleTable = [
     id: 'only-times',
     when: ({ write }) => write.setsOnlyTimes,
     effect: 'ignore',
-    lenient: 'same',
     sentence: 'it sets only times',
   },
   {
@@ -148,7 +133,6 @@ export const ruleTable = [
     // `set done = case when done then false else true end` is the same statement in every execution, but not the same value.
     when: ({ write }) => write.isConstant && write.ambiguity === 'insertion',
     effect: 'compare',
-    lenient: 'off',
     sentence: 'the server computes its value',
   },
   {
@@ -156,7 +140,6 @@ export const ruleTable = [
     id: 'constant',
     when: ({ write }) => write.isConstant,
     effect: 'ignore',
-    lenient: 'same',
     sentence: 'the same in every execution',
   },
   {
@@ -165,7 +148,6 @@ export const ruleTable = [
     // An insert and a delete do not cancel each other if the delete may remove the row of `prepare`.
     when: ({ write }) => write.isPrepared && write.store === 'sql' && !write.isInOutbox,
     effect: 'compare',
-    lenient: 'same',
     sentence: 'prepare inserts into its table',
   },
   {
@@ -173,7 +155,6 @@ export const ruleTable = [
     id: 'cancelled-by-delete',
     when: ({ write }) => write.isTemporary,
     effect: 'ignore',
-    lenient: 'same',
     sentence: 'a delete follows, and not in atomic.require: only leftovers count',
   },
   {
@@ -181,7 +162,6 @@ export const ruleTable = [
     id: 'forwarded',
     when: ({ write }) => write.isForwarded,
     effect: 'ignore',
-    lenient: 'same',
     sentence: ({ write }) => `the writes of ${write.server} count instead`,
   },
 
@@ -192,7 +172,6 @@ export const ruleTable = [
     when: ({ write, baseline, execution }) =>
       write.exemption?.id === 'expires' && hasLostExpiry(write, baseline, execution),
     effect: 'compare',
-    lenient: 'off',
     sentence: "a key with the action's id is left without its expiry",
   },
   {
@@ -201,7 +180,6 @@ export const ruleTable = [
     when: ({ write, baseline, execution }) =>
       write.exemption?.id === 'cancelled-by-delete' && hasLeftover(write, baseline, execution),
     effect: 'compare',
-    lenient: 'same',
     sentence: 'a row remains that every execution without faults deletes',
   },
 
@@ -211,7 +189,6 @@ export const ruleTable = [
     id: 'answered',
     when: ({ write, answer, answers }) => answers[answer].includes(write.target),
     effect: 'allow',
-    lenient: 'same',
     sentence: 'your answer allows it',
   },
   {
@@ -219,7 +196,6 @@ export const ruleTable = [
     id: 'prepared-delete',
     when: ({ write, answer }) => answer === 'mayLose' && write.isPrepared && write.verb === 'delete',
     effect: 'compare',
-    lenient: 'off',
     sentence: 'it deletes what prepare has created',
   },
   {
@@ -227,7 +203,6 @@ export const ruleTable = [
     id: 'prepared-update',
     when: ({ write, answer, missing }) => answer === 'mayRemain' && isBesideMissingDelete(write, missing),
     effect: 'compare',
-    lenient: 'off',
     sentence: 'the row of prepare is changed, but not deleted',
   },
   {
@@ -235,7 +210,6 @@ export const ruleTable = [
     id: 'queued-job',
     when: ({ write, answer }) => answer === 'mayRepeat' && write.queuesJob,
     effect: 'compare',
-    lenient: 'same',
     sentence: 'it queues a job, whatever its queue is called',
   },
   {
@@ -243,7 +217,6 @@ export const ruleTable = [
     id: 'default-session',
     when: ({ write }) => write.role === 'session',
     effect: 'allow',
-    lenient: 'same',
     sentence: "it is named like a framework's sessions",
   },
   {
@@ -251,7 +224,6 @@ export const ruleTable = [
     id: 'default-read',
     when: ({ write }) => write.role === 'read',
     effect: 'allow',
-    lenient: 'same',
     sentence: 'it is named like a read',
   },
   {
@@ -259,7 +231,6 @@ export const ruleTable = [
     id: 'vital-loss',
     when: ({ write, answer }) => write.isVital === true && answer === 'mayLose',
     effect: 'compare',
-    lenient: 'same',
     sentence: 'the action fails if this write fails',
   },
   {
@@ -268,7 +239,6 @@ export const ruleTable = [
     // A ledger entry with the id is doubled. A counter of requests without the id only counts the retry.
     when: ({ write, answer }) => write.isVital === true && answer === 'mayRepeat' && write.hasId,
     effect: 'compare',
-    lenient: 'same',
     sentence: "the action fails if this write fails, and it has the action's id",
   },
   {
@@ -276,7 +246,6 @@ export const ruleTable = [
     id: 'default-bookkeeping',
     when: ({ write }) => write.role === 'bookkeeping',
     effect: 'allow',
-    lenient: 'same',
     sentence: 'it is named like bookkeeping',
   },
 
@@ -287,7 +256,6 @@ export const ruleTable = [
     when: ({ write, answer, baseline, all }) =>
       answer !== 'mayRemain' && isJob(write, baseline) && isWorkDoneOnce(write, all, baseline),
     effect: 'allow',
-    lenient: 'same',
     sentence: 'the job is lost or delivered twice, but its work is done once',
   },
   {
@@ -298,7 +266,6 @@ export const ruleTable = [
       write.role === 'queue' &&
       baseline.outboxes.some((job) => isSameTarget(job, write) && job.kind !== write.kind),
     effect: 'allow',
-    lenient: 'same',
     sentence: 'a job that is retried goes through its states again',
   },
   {
@@ -310,7 +277,6 @@ export const ruleTable = [
       write.verb === 'update' &&
       baseline.queues.some(({ states, work }) => work.length > 0 && states[0]?.kind === write.kind),
     effect: 'allow',
-    lenient: 'off',
     sentence: 'a job that is retried is claimed again, and its effect is compared',
   },
   {
@@ -321,7 +287,6 @@ export const ruleTable = [
       mayComeLater(write, baseline) &&
       (storedJobFor(write, baseline, execution) ?? unfinishedJobFor(write, baseline, execution)) !== undefined,
     effect: 'allow',
-    lenient: 'same',
     sentence: 'it comes later, and its job is stored',
   },
 
@@ -331,7 +296,6 @@ export const ruleTable = [
     id: 'required-difference',
     when: ({ write, baseline }) => baseline.plan.require.includes(write.target),
     effect: 'finding',
-    lenient: 'off',
     sentence: 'you require it',
   },
   {
@@ -340,7 +304,6 @@ export const ruleTable = [
     when: ({ problem }) => problem === 'inseparable',
     effect: 'question',
     type: 'requests',
-    lenient: 'fails',
     sentence: "that may be the whole work of one request, and the command's requests cannot be told apart",
   },
   {
@@ -349,7 +312,6 @@ export const ruleTable = [
     when: ({ problem }) => problem === 'worker',
     effect: 'question',
     type: 'requests',
-    lenient: 'fails',
     sentence: 'the command may have ended before the request that starts this work',
   },
   {
@@ -358,7 +320,6 @@ export const ruleTable = [
     when: ({ problem }) => problem === 'acknowledged',
     effect: 'question',
     type: 'response',
-    lenient: 'note',
     sentence:
       'its request got a status of success with a body that may report the error; if so, let the command stop there',
   },
@@ -369,7 +330,6 @@ export const ruleTable = [
       answer === 'mayLose' && storedJobFor(write, baseline, execution) !== undefined,
     effect: 'question',
     type: 'job',
-    lenient: 'note',
     sentence: ({ write, baseline, execution }) =>
       `a job in ${storedJobFor(write, baseline, execution)?.target} may be left for later`,
   },
@@ -380,7 +340,6 @@ export const ruleTable = [
       answer === 'mayLose' && unfinishedJobFor(write, baseline, execution) !== undefined,
     effect: 'question',
     type: 'job',
-    lenient: 'off',
     sentence: ({ write }) => `${write.caller} was not seen to complete its job, which may be left for later`,
   },
   {
@@ -390,7 +349,6 @@ export const ruleTable = [
       answer === 'mayLose' && unreadCallIn(amounts, baseline, execution) !== undefined,
     effect: 'question',
     type: 'opaque',
-    lenient: 'note',
     sentence: ({ amounts, baseline, execution }) =>
       `the relay cannot read ${unreadCallIn(amounts, baseline, execution)}`,
   },
@@ -400,7 +358,6 @@ export const ruleTable = [
     when: ({ write }) => write.verb === 'opaque',
     effect: 'question',
     type: 'opaque',
-    lenient: 'note',
     sentence: ({ write }) => `the relay cannot read ${write.target}`,
   },
   {
@@ -412,7 +369,6 @@ export const ruleTable = [
       execution.novel.some((other) => isSameTarget(other, write) && other.verb !== 'delete'),
     effect: 'question',
     type: 'undone',
-    lenient: 'note',
     sentence: ({ write }) => `another write to ${write.target} may replace it`,
   },
   {
@@ -422,29 +378,13 @@ export const ruleTable = [
       answer === 'mayRepeat' && (isJob(write, baseline) || (write.role === 'queue' && write.verb === 'insert')),
     effect: 'question',
     type: 'job',
-    lenient: 'note',
     sentence: 'it may be another job, or one that the worker recognizes',
-  },
-  {
-    stage: 'question',
-    id: 'rewritten-upsert',
-    // Without `strict`, an upsert with new values is a note, whatever it has done.
-    when: ({ write, answer, execution }) =>
-      answer === 'mayRepeat' &&
-      (write.hasUpsertForm === true || (write.insertedRow !== undefined && isOverwrite(write))) &&
-      write.hasId &&
-      hasOtherContent(write, execution),
-    effect: 'question',
-    type: 'upsert',
-    lenient: 'only',
-    sentence: "the upsert may have inserted a second row with the execution's id, which fails with strict",
   },
   {
     stage: 'question',
     id: 'inserted-again',
     when: ({ write, answer, execution }) => answer === 'mayRepeat' && insertsMoreRows(write, execution),
     effect: 'finding',
-    lenient: 'fails',
     sentence: 'the server has reported a further row for the upsert',
   },
   {
@@ -454,7 +394,6 @@ export const ruleTable = [
       answer === 'mayRepeat' && isRepeatedAmbiguously(write, 'insertion', execution),
     effect: 'question',
     type: 'insertion',
-    lenient: 'note',
     sentence:
       'the server does not say whether the repeated statement has inserted a second row or stored another value',
   },
@@ -464,7 +403,6 @@ export const ruleTable = [
     when: ({ write, answer, execution }) => answer === 'mayRepeat' && hasUsualLastValue(write, execution),
     effect: 'question',
     type: 'undone',
-    lenient: 'note',
     sentence: 'the last value is that of an execution without faults',
   },
   {
@@ -474,7 +412,6 @@ export const ruleTable = [
       answer === 'mayRepeat' && isOverwrite(write) && write.store === 'sql' && write.verb === 'put' && write.hasId,
     effect: 'question',
     type: 'upsert',
-    lenient: 'note',
     sentence: "the upsert may only have rewritten the execution's own row",
   },
   {
@@ -484,7 +421,6 @@ export const ruleTable = [
       answer === 'mayRepeat' && write.isTransient && !hasLeftover(write, baseline, execution),
     effect: 'question',
     type: 'undone',
-    lenient: 'note',
     sentence: undone,
   },
   {
@@ -494,7 +430,6 @@ export const ruleTable = [
       (answer === 'mayRemain' || (answer === 'mayRepeat' && !write.isTransient)) && mayBeUndone(write, execution),
     effect: 'question',
     type: 'undone',
-    lenient: 'note',
     sentence: undone,
   },
   {
@@ -505,7 +440,6 @@ export const ruleTable = [
       answer === 'mayRemain' && write.isPrepared && !execution.remaining.some((left) => isSameTarget(left, write)),
     effect: 'question',
     type: 'undone',
-    lenient: 'note',
     sentence: undone,
   },
   {
@@ -513,7 +447,6 @@ export const ruleTable = [
     id: 'half-deleted',
     when: ({ write, answer, amounts }) => answer === 'mayRemain' && isBesideMissingDelete(write, amounts.missing),
     effect: 'finding',
-    lenient: 'off',
     sentence: 'the row of prepare is changed, but not deleted',
   },
   {
@@ -522,7 +455,6 @@ export const ruleTable = [
     when: ({ write, answer }) => answer === 'mayRemain' && !write.hasId && isOverwrite(write),
     effect: 'question',
     type: 'leftover',
-    lenient: 'fails',
     sentence: leftover,
   },
   {
@@ -533,7 +465,6 @@ export const ruleTable = [
       answer === 'mayRemain' && !write.hasId && write.verb === 'insert' && baseline.writes.some(({ hasId }) => hasId),
     effect: 'question',
     type: 'leftover',
-    lenient: 'fails',
     sentence: leftover,
   },
   {
@@ -543,7 +474,6 @@ export const ruleTable = [
       answer === 'mayRemain' && !write.hasId && write.verb === 'delete' && write.store === 'redis',
     effect: 'question',
     type: 'leftover',
-    lenient: 'fails',
     sentence: leftover,
   },
   {
@@ -555,7 +485,6 @@ export const ruleTable = [
         : answer === 'mayRemain' && write.ambiguity === 'concatenation' && !write.hasId,
     effect: 'question',
     type: 'ambiguous',
-    lenient: 'search',
     sentence:
       'the type of the column is unknown: || appends to a text or an array, and only overwrites the keys of a JSON object',
   },
@@ -565,43 +494,7 @@ export const ruleTable = [
     when: ({ write }) => write.ambiguity === 'operation',
     effect: 'question',
     type: 'ambiguous',
-    lenient: 'search',
     sentence: 'only a header names the operation, which may be a read or idempotent',
-  },
-
-  // Which differences does a scenario without `strict` only note?
-  {
-    stage: 'note',
-    id: 'doubled-quantity',
-    when: ({ question, doubled }) => question?.type === 'upsert' && doubled.some(({ write }) => isQuantity(write)),
-    effect: 'finding',
-    lenient: 'only',
-    sentence: 'an upsert that is named like a quantity is repeated with another value',
-  },
-  {
-    stage: 'note',
-    id: 'noted-question',
-    when: ({ question }) => question?.lenient === 'note' || question?.lenient === 'only',
-    effect: 'note',
-    lenient: 'only',
-    sentence: ({ question }) => question?.text ?? '',
-  },
-  {
-    stage: 'note',
-    id: 'accompanying',
-    when: ({ code, written }) => code === 'half-done' && written.every(({ write }) => mayAccompany(write)),
-    effect: 'note',
-    lenient: 'only',
-    sentence: 'what remains may only accompany the request',
-  },
-  {
-    stage: 'note',
-    id: 'afterthought',
-    when: (difference) =>
-      difference.code !== 'done-twice' && difference.missing.every(({ write }) => isAfterthought(write, difference)),
-    effect: 'note',
-    lenient: 'only',
-    sentence: 'it may be a cache or "last seen"',
   },
 ] as const satisfies readonly Rule[];
 

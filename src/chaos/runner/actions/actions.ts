@@ -145,7 +145,7 @@ export class Actions {
     const action = this.#named(name);
     if (!profile.ok || action.plan.atomic === null) return;
     const files = await databaseFilesOf(this.#context.run);
-    this.#atomicChecks.set(name, new AtomicCheck(action, action.plan.atomic, profile.value, files, this.#isSearch));
+    this.#atomicChecks.set(name, new AtomicCheck(action, action.plan.atomic, profile.value, files));
   }
 
   /** Is undefined unless the action is atomic, and its profile is known. */

@@ -6,11 +6,10 @@
 import { type Qualifier, qualifiersOf, textsOf } from '../../../base/qualifier.ts';
 import { backgroundLines } from '../../atomic/background.ts';
 import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
-import { ambiguousLosses, compare, defaultsUsed, noteOf } from '../../atomic/compare.ts';
+import { ambiguousLosses, compare, defaultsUsed } from '../../atomic/compare.ts';
 import type { RoleOf } from '../../atomic/default-answers.ts';
 import type { ExecutionRecord } from '../../atomic/journal.ts';
 import { isStray, reassignLateWrites, type StackExecution, untraceableKindIn } from '../../atomic/late-writes.ts';
-import { mayBeCache } from '../../atomic/lenient.ts';
 import type { Difference } from '../../atomic/model.ts';
 import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
 import {
@@ -29,8 +28,7 @@ import type { CallSite, Profile, Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { Question } from '../../result/write-comparison.ts';
 import { comparisonKey, comparisonLines, distinctQuestions, questionLines } from '../../result/write-comparison.ts';
-import { answersLine } from '../../scenario/answers.ts';
-import type { AtomicPlan } from '../../scenario/scenario.ts';
+import { type Answers, answersLine } from '../../scenario/answers.ts';
 import { inconclusive } from '../judge.ts';
 import { pause, pollUntil } from '../waits.ts';
 import type { Execution, ScenarioAction } from './action.ts';
@@ -84,7 +82,7 @@ const fullWaitsMax = { 'half-done': 2, 'not-done': 2, 'done-twice': 1 } as const
 export class AtomicCheck {
   readonly scope: AtomicScope;
   readonly #action: ScenarioAction;
-  readonly #plan: AtomicPlan;
+  readonly #plan: Answers;
   readonly #profile: Profile;
   readonly #faultless: readonly ExecutionRecord[];
   /** Earlier executions were not watched for as long as this baseline requires. */
@@ -113,18 +111,16 @@ export class AtomicCheck {
   /** The baseline as it would be without default answers. */
   #withoutDefaults: Baseline;
   #baseline: Baseline;
-  readonly #isSearch: boolean;
   /** The kinds of writes whose loss has failed the action. */
   readonly #vital: string[] = [];
   #timers: readonly CommittedWrite[] = [];
 
-  constructor(action: ScenarioAction, plan: AtomicPlan, profile: Profile, files: DatabaseFiles, isSearch: boolean) {
+  constructor(action: ScenarioAction, plan: Answers, profile: Profile, files: DatabaseFiles) {
     this.#action = action;
     this.#plan = plan;
     this.#profile = profile;
     this.#firstExecutionAt = action.executions.length;
     this.#faultless = profile.executionIds.map((id) => action.tracer.journal.recordOf(id));
-    this.#isSearch = isSearch;
     this.#timers = action.tracer.journal.timerWrites(action.plan.settleWithinMs);
     [this.#baseline, this.#withoutDefaults] = this.#baselines();
     const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
@@ -135,9 +131,7 @@ export class AtomicCheck {
       ),
       ...[...declined].map((server) => `the relay declines optional TLS to ${server}, in order to read the writes`),
     ];
-    const unseen = plan.isStrict
-      ? [...unreadDatabaseLines(profile.sites, plan, action.hasExpect), ...backgroundLines(profile, plan)]
-      : [];
+    const unseen = [...unreadDatabaseLines(profile.sites, plan, action.hasExpect), ...backgroundLines(profile, plan)];
     this.scope = {
       required: requiredText(this.#baseline),
       problem: problemOf(this.#baseline),
@@ -151,7 +145,6 @@ export class AtomicCheck {
       ...baselineOf(this.#faultless, this.#profile.idle, this.#plan, {
         hasExpect,
         roleOf,
-        isSearch: this.#isSearch,
         timers: this.#timers,
       }),
       ...(hidesRequests && { requests: null }),
@@ -254,7 +247,7 @@ export class AtomicCheck {
     await this.#action.tracer.read();
     if (compare(this.#baseline, this.#stackExecution(execution))?.code !== 'not-done') return null;
     const difference = await this.settle(execution);
-    if (difference?.code !== 'not-done' || this.#noteOf(difference) !== null) return null;
+    if (difference?.code !== 'not-done' || difference.question !== null) return null;
     if (isDecisive || difference.written.length === 0) return this.#violationOf(difference, execution);
     this.#closed.add(execution);
     return (await this.#action.runUntilSuccess()) ?? this.checkNextExecution(true);
@@ -266,16 +259,12 @@ export class AtomicCheck {
    */
   takeUntestedSites(execution: Execution): readonly CallSite[] {
     const difference = this.#differenceOf(execution);
-    if (difference !== null && this.#noteOf(difference) === null) return [];
+    if (difference !== null && difference.question === null) return [];
     const { missing = [], doubled = [] } = compare(this.#withoutDefaults, this.#stackExecution(execution)) ?? {};
     const differing = [...missing, ...doubled].map(({ write }) => write.kind);
-    const leftovers = difference?.code === 'half-done' && !this.#plan.isStrict ? difference.written : [];
-    const kinds = [
-      ...this.#baseline.writes.filter(
-        ({ kind, role, isDeferred }) => role === 'bookkeeping' && !isDeferred && differing.includes(kind),
-      ),
-      ...leftovers.map(({ write }) => write).filter(mayBeCache),
-    ].flatMap(({ kind }) => (this.#testedKinds.has(kind) ? [] : kind));
+    const kinds = this.#baseline.writes
+      .filter(({ kind, role, isDeferred }) => role === 'bookkeeping' && !isDeferred && differing.includes(kind))
+      .flatMap(({ kind }) => (this.#testedKinds.has(kind) ? [] : kind));
     for (const kind of kinds) this.#testedKinds.add(kind);
     return this.#profile.sites.filter((site) => kindsAt(site).some((kind) => kinds.includes(kind)));
   }
@@ -294,7 +283,7 @@ export class AtomicCheck {
   verdictOf(execution: Execution): AtomicVerdict {
     const difference = this.#differenceOf(execution);
     this.#judged.add(execution);
-    const note = difference && this.#noteOf(difference);
+    const note = difference?.question ? reasonText(difference, difference.question.text) : null;
     if (difference === null || note !== null) return { violation: null, note };
     if (!this.#pending.has(execution)) {
       this.#closed.add(execution);
@@ -317,19 +306,15 @@ export class AtomicCheck {
       );
     await this.#action.tracer.read();
     this.#learnTimers();
-    await this.#poll(() => open().every(([, difference]) => this.#noteOf(difference) !== null));
-    const notes = new Set<string>();
+    await this.#poll(() => open().every(([, difference]) => difference.question !== null));
     for (const [execution, difference] of open()) {
-      const note = this.#noteOf(difference);
-      if (note === null) return this.#violationOf(difference, execution);
-      notes.add(`note: ${note}`);
+      if (difference.question === null) return this.#violationOf(difference, execution);
     }
     for (const execution of executions) this.#judged.add(execution);
     const { questions, defaults, limits: lateLimits } = this.review();
     const undecided = [...blockers, ...questions.flatMap((question) => questionLines(question))];
-    if (this.#plan.isStrict && undecided.length > 0)
-      return { ...inconclusive('atomic', undecided.join('; ')), subject };
-    if (defaults.length > 0) notes.add(defaultsLine(defaults));
+    if (undecided.length > 0) return { ...inconclusive('atomic', undecided.join('; ')), subject };
+    const notes = defaults.length > 0 ? [defaultsLine(defaults)] : [];
     const seen = this.#action.executions.filter(({ isFaulted }) => isFaulted).length;
     const advice = 'run the action with under, or while a fault is active';
     return {
@@ -395,12 +380,6 @@ export class AtomicCheck {
     if (!this.#redone.has(execution)) return true;
     const record = this.#stackExecution(execution);
     return code === 'done-twice' || written.some(({ write }) => isStray(write, record, this.#baseline));
-  }
-
-  /** Returns null for a violation. */
-  #noteOf(difference: Difference): string | null {
-    const reason = this.#plan.isStrict ? (difference.question?.text ?? null) : noteOf(difference, this.#baseline);
-    return reason && reasonText(difference, reason);
   }
 
   /**

@@ -10,11 +10,11 @@ import { portVariables } from '../../../run/variables.ts';
 import { commandCaller, isEtcd } from '../../../supervisor/participant.ts';
 import { backgroundOf } from '../../atomic/background.ts';
 import { isBackground } from '../../atomic/baseline.ts';
+import { ruleTable } from '../../atomic/rules/table.ts';
 import type { CommittedWrite } from '../../atomic/writes.ts';
 import { writesIn } from '../../atomic/writes.ts';
 import type { Profile, Trace } from '../../call-sites.ts';
 import { betweenGroups, callName, callNames, isCommit } from '../../call-sites.ts';
-import { raceRules } from '../../races/classify.ts';
 import type { PairRecord } from '../../races/compare.ts';
 import type { Periods } from '../../races/interleaving.ts';
 import { groupsOf } from '../../topology.ts';
@@ -204,7 +204,7 @@ export class Pair {
       ),
     );
     const sites = this.#sides.flatMap(({ profile }) => profile.sites);
-    const judge = { rules: raceRules, background: backgroundOf(this.#idle, sites), queues: [] };
+    const judge = { rules: ruleTable, background: backgroundOf(this.#idle, sites), queues: [] };
     const isOwn = (write: CommittedWrite): boolean =>
       write.hasId
         ? results.some(({ execution }) => write.actionIds?.includes(execution.id))

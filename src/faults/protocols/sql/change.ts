@@ -75,7 +75,6 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
       target: context.name(table),
       verb,
       ...(columns.length > 0 && { columns: [...new Set(columns)].sort() }),
-      ...(verb === 'insert' && assignments.length > 0 && !assignments.some(isRelative) && { hasUpsertForm: true }),
       ...((mayInsertAgain || storesNewValue || (overwrites && hidesValues)) && { ambiguity: 'insertion' }),
       ...relativity,
       ...context.actionIdsIn(body.flatMap(({ type, text }) => (type === 'parameter' ? [] : text))),
