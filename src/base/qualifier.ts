@@ -206,11 +206,6 @@ const table = {
     meaning: "pytest's fixture ignores an option of a marker that is not the closest, or a parameter that is no dict",
     remedy: 'set all options in the closest marker, or in an indirect parameter',
   },
-  'ignored-exit-code': {
-    level: 'warning',
-    meaning: 'a script can pass although one of its commands has failed',
-    remedy: 'start the script with `set -e` ([commands](scenarios.md#commands))',
-  },
   'background-process': {
     level: 'warning',
     meaning: 'a script leaves a process behind, which is terminated',

@@ -10,6 +10,8 @@ export interface ShellPlace {
 export interface ShellOptions extends ShellPlace {
   /** The default is neither input nor output. */
   readonly stdio?: StdioOptions;
+  /** Runs the shell with `-e`. */
+  readonly stopsAtFailure?: boolean;
   /** `$0`, `$1` and so on. */
   readonly args?: readonly string[];
   /** Kills the process group if it aborts while the shell runs. */
@@ -25,8 +27,14 @@ export interface Shell {
 }
 
 /** Throws if the command or the options cannot be passed to a process at all. */
-export function runShell(command: string, { cwd, env, stdio = 'ignore', args = [], signal }: ShellOptions): Shell {
-  const child = spawn('/bin/sh', ['-c', command, ...args], { cwd, env, stdio, detached: true });
+export function runShell(command: string, options: ShellOptions): Shell {
+  const { cwd, env, stdio = 'ignore', args = [], stopsAtFailure = false, signal } = options;
+  const child = spawn('/bin/sh', [stopsAtFailure ? '-ec' : '-c', command, ...args], {
+    cwd,
+    env,
+    stdio,
+    detached: true,
+  });
   child.stdin?.on('error', () => {}); // `exited` reports a shell that is gone
   const kill = (name: NodeJS.Signals) => {
     try {

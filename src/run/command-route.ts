@@ -25,7 +25,7 @@ export async function relayedCommand(
   // Faults can name a client only while it has servers.
   if (caller === commandCaller) relay.ownServers.set(caller, new Set(run.participants.map(({ name }) => name)));
   else relay.ownServers.delete(caller);
-  const launcher = relay.tap && [...relay.tap, caller, '/bin/sh', '/bin/sh', '-c', command];
+  const launcher = relay.tap && [...relay.tap, caller, '/bin/sh', '/bin/sh', '-ec', command];
   return {
     command: launcher === null ? command : `exec ${launcher.map(shellWord).join(' ')}`,
     env: { ...addresses, ...services },

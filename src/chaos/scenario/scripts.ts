@@ -12,8 +12,43 @@ import type { LintWarning, Scenario } from './scenario.ts';
 export const backgroundAdvice =
   'use parallel to run it beside other steps, or end the script with wait $!, or with kill $!; wait';
 
-/** Refuses a second statement in an `etcdctl` step, because its exit code would hide that of etcdctl. */
-export function scriptComplaints({ setup, steps }: Scenario): readonly Complaint[] {
+/** Refuses the scripts in which a failure would go unnoticed. Scripts may have secrets, so none is quoted. */
+export function scriptComplaints(scenario: Scenario): readonly Complaint[] {
+  const ofErrexit = [...scriptsIn(scenario)].flatMap(({ script, path }) =>
+    errexitMistakes(parseShell(script)).map((mistake): Complaint => ({ ...mistake, path, target: 'key' })),
+  );
+  return [...secondCommands(scenario), ...ofErrexit];
+}
+
+/** Appends to the text of a failure that the script may have stopped before its last command. */
+export function withErrexitAdvice(text: string, script: string): string {
+  const statements = parseShell(script);
+  if (allStatements(statements).length < 2 || turnsOffErrexit(statements)) return text;
+  return `${text} (a script stops at its first failed command, unless it begins with set +e)`;
+}
+
+function errexitMistakes(statements: readonly Statement[]): readonly { message: string; hint: string }[] {
+  if (turnsOffErrexit(statements)) return [];
+  const ignored = (what: string, { line }: Statement, hint: string) => ({
+    message: `the script does not stop at ${what}, so a failure in line ${line} of this script is ignored`,
+    hint: `${hint}, or begin the script with set +e`,
+  });
+  const missed = firstMissedByErrexit(statements, true);
+  const copied = allStatements(statements).find(endsInCopy);
+  const reading = firstUnreachedRead(statements);
+  return [
+    missed?.isNegated && ignored('a command with !', missed, 'append || exit 1'),
+    missed?.isNegated === false && ignored('[[ ]] or (( )) on macOS', missed, 'use test, which every shell has'),
+    copied && ignored('a command before | tee or | cat', copied, 'redirect the output with >'),
+    reading && {
+      message: `line ${reading.line} of this script reads $?, but a failure of the command before it ends the script`,
+      hint: 'write command || code=$?, or begin the script with set +e',
+    },
+  ].flatMap((mistake) => mistake || []);
+}
+
+/** Refuses a second statement in an `etcdctl` step, which would look like a further command of etcdctl. */
+function secondCommands({ setup, steps }: Scenario): readonly Complaint[] {
   return leavesOf([...setup, ...steps]).flatMap(({ action, path }): readonly Complaint[] => {
     const second = action.type === 'etcdctl' ? refusedStatement(action.line) : undefined;
     if (second === undefined) return [];
@@ -30,31 +65,10 @@ function refusedStatement(etcdctlArguments: string): Statement | undefined {
   return first?.isBackground || first?.commands[1]?.operator === '|' ? undefined : second;
 }
 
-/** Warns of ignored exit codes and abandoned background commands. Scripts may have secrets, so none is quoted. */
+/** Warns of abandoned background commands. */
 export function* scriptWarnings(scenario: Scenario): Generator<LintWarning> {
   for (const { script, path } of scriptsIn(scenario)) {
-    const statements = parseShell(script);
-    const unchecked = firstUnchecked(statements, true);
-    if (unchecked !== undefined) {
-      const message = `only the last command decides, so a failure in line ${unchecked.line} of this script is ignored`;
-      const hint =
-        path.at(-1) === 'etcdctl'
-          ? 'join the commands with &&, or use a run step with set -e'
-          : 'start the script with set -e, or with set +e if that is intended';
-      yield { code: 'ignored-exit-code', path, target: 'key', message, hint };
-    }
-
-    const hasErrexit = commandsIn(statements).some((command) => choosesErrexit(command, '-'));
-    const missed = unchecked === undefined && hasErrexit ? firstMissedByErrexit(statements, true) : undefined;
-    if (missed !== undefined) {
-      const [what, hint] = missed.isNegated
-        ? ['a command with !', 'append || exit 1']
-        : ['[[ ]] or (( )) on macOS', 'use test, which every shell has'];
-      const message = `set -e does not stop at ${what}, so a failure in line ${missed.line} of this script is ignored`;
-      yield { code: 'ignored-exit-code', path, target: 'key', message, hint };
-    }
-
-    const abandoned = firstAbandoned(statements);
+    const abandoned = firstAbandoned(parseShell(script));
     if (abandoned !== undefined) {
       const message = `the background command in line ${abandoned.line} of this script is terminated when the script ends`;
       yield { code: 'background-process', path, target: 'key', message, hint: backgroundAdvice };
@@ -74,7 +88,7 @@ export function explainsLeftovers(script: string): boolean {
 
 /** Yields the scripts whose exit code is part of the verdict. */
 function* scriptsIn(scenario: Scenario): Generator<{ readonly script: string; readonly path: YamlPath }> {
-  const { setup, steps, actions, app } = scenario;
+  const { setup, steps, actions } = scenario;
   for (const { action, path } of leavesOf([...setup, ...steps])) {
     if (action.type === 'run') yield { script: action.command, path: [...path, 'run'] };
     if (action.type === 'etcdctl' && refusedStatement(action.line) === undefined)
@@ -84,42 +98,31 @@ function* scriptsIn(scenario: Scenario): Generator<{ readonly script: string; re
     if (check.type === 'exec') yield { script: check.command, path: [...path, 'exec'] };
   for (const { name, prepare } of actions)
     if (prepare !== null) yield { script: prepare, path: ['actions', name, 'prepare'] };
-  if (app?.ready?.type === 'exec') yield { script: app.ready.command, path: ['run', 'ready', 'exec'] };
 }
 
-/**
- * Returns the first statement whose exit code nothing reads, unless `set -e` or `set +e` precedes it. `isLastChecked`
- * says whether the exit code of the list as a whole is read. `isLoopBody` says that the list is repeated.
- */
-function firstUnchecked(
-  statements: readonly Statement[],
-  isLastChecked: boolean,
-  isLoopBody = false,
-): Statement | undefined {
-  // A list such as `echo down; exit 75` fails whatever its other commands do.
-  if (/^exit [1-9]/.test(statements.at(-1)?.commands[0]?.words.join(' ') ?? '')) return undefined;
+/** Whether a pipeline ends in a command that only copies its input, and so hides the exit code of the command before it. */
+function endsInCopy({ commands }: Statement): boolean {
+  return commands.some(
+    ({ operator, words: [name = ''] }, at) =>
+      operator === '|' && commands[at + 1]?.operator !== '|' && /(?:^|\/)(?:tee|cat)$/.test(name),
+  );
+}
 
+/** Returns the first statement that reads `$?`, although it runs only if that is 0. */
+function firstUnreachedRead(statements: readonly Statement[]): Statement | undefined {
   for (const [index, statement] of statements.entries()) {
-    const { commands, isBackground } = statement;
-    if (commands.some((command) => choosesErrexit(command))) return undefined;
-    if (isBackground) continue;
+    const { commands, isNegated, isBackground } = statement;
+    // The shell ignores -e after `!`, and before `&&` or `||`.
+    if (isNegated) continue;
+    const lastAt = commands.findLastIndex(({ operator }) => operator !== '|');
+    const [nested] = commands
+      .slice(lastAt)
+      .flatMap(({ bodies }) => bodies.flatMap((body) => firstUnreachedRead(body) ?? []));
+    if (nested !== undefined) return nested;
 
     const next = statements[index + 1];
-    const isChecked = handlesFailure(statement) || (next === undefined ? isLastChecked : readsExitCode(next));
-    // In `for i in 1 2 3; do check && break; sleep 1; done`, sleep hides that every attempt has failed.
-    const endsRetry = isLoopBody && next === undefined && commandsIn(statements).some(leavesOnSuccess);
-    if (!isChecked && commands.some((command) => canFail(command) && (endsRetry || !isPlainOutputOrPause(command))))
-      return statement;
-
-    for (const { words, bodies, isFunctionDefinition } of commands) {
-      // In `until check; do sleep 1; done`, the condition decides.
-      if (isFunctionDefinition || words[0] === 'until') continue;
-      // A `for` loop has the exit code of its last iteration only.
-      const [nested] = bodies.flatMap(
-        (body) => firstUnchecked(body, isChecked && words[0] !== 'for', isLoop(words)) ?? [],
-      );
-      if (nested !== undefined) return nested;
-    }
+    const exitsOnFailure = lastAt === 0 && !isBackground && !commands.some((one) => one.isFunctionDefinition);
+    if (exitsOnFailure && next !== undefined && readsExitCode(next)) return next;
   }
   return undefined;
 }
@@ -154,45 +157,26 @@ function isBashTest({ commands }: Statement): boolean {
   return inner.length === 1 && inner.every((one) => one.commands.length === 1 && one.commands[0]?.words[0] === '(');
 }
 
-function choosesErrexit({ words: [name, ...options] }: ShellCommand, signs = '-+'): boolean {
-  const isErrexit = (option: string, at: number) => /^.[a-zA-Z]*e/.test(option) || options[at + 1] === 'errexit';
-  return name === 'set' && options.some((option, at) => signs.includes(option.charAt(0)) && isErrexit(option, at));
+function turnsOffErrexit(statements: readonly Statement[]): boolean {
+  const isOff = (option: string, next?: string) =>
+    /^\+[a-zA-Z]*e/.test(option) || (option === '+o' && next === 'errexit');
+  return commandsIn(statements).some(
+    ({ words }) => words[0] === 'set' && words.some((option, at) => isOff(option, words[at + 1])),
+  );
 }
 
 function isLoop([keyword = '']: readonly string[]): boolean {
   return ['for', 'while', 'until'].includes(keyword);
 }
 
-function leavesOnSuccess({ words: [name, code = '0'] }: ShellCommand): boolean {
-  return name === 'break' || (name === 'exit' && code === '0');
-}
-
-/** With a substitution or a redirection, `echo` and `sleep` may stand for something that fails. */
-function isPlainOutputOrPause({ words }: ShellCommand): boolean {
-  const isPlain = !words.some((word, at) => /`|\$\((?!\()/.test(word) || (/^>/.test(word) && words[at + 1] !== '2'));
-  return (words[0] === 'echo' || words[0] === 'sleep') && isPlain;
-}
-
-/** True for `check || true`, and for `check && exit 1`. */
-function handlesFailure({ commands }: Statement): boolean {
-  const last = commands.findLast(({ operator }) => operator !== '|');
-  return last?.operator === '||' || ['exit', 'break', 'continue'].includes(last?.words[0] ?? '');
-}
-
+/** `$?` in single quotes, after a backslash or within a substitution belongs to another command. */
 function readsExitCode({ commands: [first] }: Statement): boolean {
   if (first === undefined) return false;
-  return [first, ...commandsIn(first.conditions)].some(({ words }) => words.some((word) => word.includes('$?')));
-}
-
-/**
- * False for what only manages the shell: its variables, options, traps and background jobs. A compound command is
- * judged by its bodies, except for a subshell: its `exit` and `set -e` do not end the script.
- */
-function canFail({ words, bodies }: ShellCommand): boolean {
-  if (words[0] === '(') return bodies.flat().some(({ isBackground }) => !isBackground);
-  if (bodies.length > 0 || words.join(' ') === 'kill $!') return false;
-  if (['set', 'unset', 'export', 'trap', ':'].includes(words[0] ?? '')) return false;
-  return words.some((word) => !/^\w+=/.test(word) || /`|\$\((?!\()/.test(word));
+  const isRead = (word: string) => {
+    const expanded = word.replace(/\\.|'[^']*'|("(?:\\.|[^"\\])*")/gs, '$1').replace(/\\.|\$\((?!\().*\)|`.*`/gs, '');
+    return /\$\{?\?/.test(expanded);
+  };
+  return [first, ...commandsIn(first.conditions.slice(0, 1))].some(({ words }) => words.some(isRead));
 }
 
 /** Returns the first background statement that no trap and no later command waits for or signals. */

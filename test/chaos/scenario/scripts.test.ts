@@ -7,7 +7,7 @@ import { parseShell } from '../../../src/base/shell-syntax.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { slashWarnings } from '../../../src/chaos/scenario/parse-probes.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
-import { scriptComplaints, scriptWarnings } from '../../../src/chaos/scenario/scripts.ts';
+import { scriptComplaints, scriptWarnings, withErrexitAdvice } from '../../../src/chaos/scenario/scripts.ts';
 
 function scenarioOf(keys: object): Scenario {
   const parsed = parseScenario('a.yaml', JSON.stringify(keys));
@@ -15,45 +15,44 @@ function scenarioOf(keys: object): Scenario {
   return parsed.value;
 }
 
-function warningsOf(run: string): readonly string[] {
-  return [...scriptWarnings(scenarioOf({ steps: [{ run }] }))].map(({ message }) => message);
+function messagesOf(run: string): readonly string[] {
+  const scenario = scenarioOf({ steps: [{ run }] });
+  return [...scriptComplaints(scenario), ...scriptWarnings(scenario)].map(({ message }) => message);
 }
 
 describe('a script', () => {
   it.each([
-    ['check\necho done', 1],
-    ['check; echo done', 1],
-    ['# set -e\ncheck\necho done', 2],
-    ['grep "set -e" a\ncheck', 1],
-    ['echo a | check\ncheck', 1],
-    ['echo "$(check)"\ncheck', 1],
-    ['echo a > file\ncheck', 1],
-    ['for i in 1 2 3; do\n check && break\n sleep 1\ndone', 3],
-    ['set -e\nif a; then\n ! check\nfi\nb', 3],
-    ['set -e\nfor k in a b; do\n ! check $k\ndone', 3],
-    ['set -e\nf() {\n ! check\n b\n}\nf', 3],
-    ['set -e\n[[ $a == 1 && $b == 2 ]]\necho done', 2],
+    ['! check\necho done', 1],
+    ['if a; then\n ! check\nfi\nb', 2],
+    ['for k in a b; do\n ! check $k\ndone', 2],
+    ['f() {\n ! check\n b\n}\nf', 2],
+    ['[[ $a == 1 && $b == 2 ]]\necho done', 1],
     ['set -o errexit\n(( a == 2 ))\necho done', 2],
-    ['set -e\nif a; then\n [[ -n $b ]]\n c\nfi', 3],
-    ['set -u\ncheck\nexit 0', 2],
-    ['check\nset -e\necho done', 1],
-    ['(set -e; prepare)\ncheck\necho done', 1],
-    ['a && b\nc', 1],
-    ['a || exit 1\nb\nc', 2],
-    ['n=$(count)\necho "$n"', 1],
-    ['{ check; echo done; } > log', 1],
-    ['for k in a b; do\n check $k\n echo ok\ndone', 2],
-    ['if a; then b; fi\nc', 1],
-    ['for k in a b; do check $k; done', 1],
-    ['set -e\n! check\necho done', 2],
-    ["cat <<-'E' || exit\n\tit's\n\tE\ncheck\necho done", 4],
-  ])('%j gets a warning that line %i is unchecked', (script, line) => {
-    expect(warningsOf(script)).toEqual([expect.stringContaining(`a failure in line ${line} of`)]);
+    ['# set +e\nif a; then\n [[ -n $b ]]\n c\nfi', 3],
+    ["cat <<-'E' || exit\n\tit's\n\tE\n! check\necho done", 4],
+    ['check | tee log', 1],
+    ['a\nif check 2>&1 | /bin/cat; then b; fi', 2],
+    ['check | tee log && b', 1],
+    ['check\ncode=$?', 2],
+    ['a | b; echo "it\'s $?, isn\'t it"', 1],
+    ['a\nif [ $? = 1 ]; then exit 75; fi', 2],
+    ['for k in a b; do\n check\n n=$((n + $?))\ndone', 3],
+  ])('%j is refused for line %i', (script, line) => {
+    expect(messagesOf(script)).toEqual([expect.stringContaining(`line ${line} of`)]);
+    expect(messagesOf(`set +e; ${script.replace('# ', '')}`)).toEqual([]);
+  });
+
+  it.each([
+    ['a; b', true],
+    ['a && b', false],
+    ['set +o errexit; a; b', false],
+  ])('%j names set +e when it fails: %s', (script, isNamed) => {
+    expect(withErrexitAdvice('lost', script).includes('set +e')).toBe(isNamed);
   });
 
   it.each(['client &', 'client > log 2>&1 &\nsleep 1', '(client &)', 'set -e; a & wait; b &', 'a & clusterctl wait'])(
     '%j gets a warning about its background command',
-    (script) => expect(warningsOf(script)).toEqual([expect.stringContaining('background command in line 1')]),
+    (script) => expect(messagesOf(script)).toEqual([expect.stringContaining('background command in line 1')]),
   );
 
   it.each([
@@ -66,10 +65,17 @@ describe('a script', () => {
     'for k in a b; do check $k || exit 1; echo ok; done',
     'set -e\n[[ -n $a ]] || exit 1\nif (( a > 1 )); then b; fi\n[[ -n $c ]]',
     'set -e\nf() { ! a; }\nf\n(! b)\nif c; then ! d; fi',
-    'a; test $? = 1',
+    'check\necho done',
+    'check | tee log | grep -q ok',
+    'cat log | check',
+    '! a; test $? = 0',
+    'a && b; test $? = 1',
+    'a || code=$?',
+    'a; trap \'echo $?\' EXIT; b; echo \\$? "$(c || echo $?)"',
+    '{ a; echo $?; } || b',
+    'if a; test $? = 1; then b; fi',
     'set -e\n! a || exit 1\n! b',
     'for k in a b; do check $k || exit 1; done',
-    'a\nif [ $? = 1 ]; then exit 75; fi',
     'a || { echo down; exit 75; }\nb',
     'a && exit 1\nb',
     'export A=1\nB=$((1 << 2))\na',
@@ -87,10 +93,10 @@ describe('a script', () => {
     'set -e; server & check; kill $!; wait',
     'server & kill $!; wait',
     "trap 'kill $!' EXIT\nserver &\ncheck",
-  ])('%j gets no warning', (script) => expect(warningsOf(script)).toEqual([]));
+  ])('%j is accepted', (script) => expect(messagesOf(script)).toEqual([]));
 
-  it('gets its warning in every place where its exit code counts', () => {
-    const exec = 'a; b';
+  it('is refused in every place where its exit code counts', () => {
+    const exec = 'a | tee log';
     const scenario = scenarioOf({
       run: { command: exec, ready: { exec } },
       setup: [{ run: exec }],
@@ -99,12 +105,15 @@ describe('a script', () => {
       actions: { order: { exec, prepare: exec } },
       expect: { exec },
     });
-    expect([...scriptWarnings(scenario)].map(({ path }) => path.join('.')).sort()).toEqual([
+    expect(
+      scriptComplaints(scenario)
+        .map(({ path }) => path.join('.'))
+        .sort(),
+    ).toEqual([
       'actions.order.exec',
       'actions.order.prepare',
       'expect.exec',
       'probes.audit.exec',
-      'run.ready.exec',
       'setup.0.run',
       'steps.0.do.0.etcdctl',
       'steps.0.do.0.expect.exec',
@@ -137,7 +146,7 @@ it.each([
   ['txn <<E\n\nput a 1\n\nE\n', 0],
   ['put a "1;\n2";', 0],
   ['get a > value && grep -q b value || true', 0],
-  ['get a | grep b; test $? = 1', 0],
+  ['get a | grep b; test -e c', 0],
 ])('the etcdctl step %j gets %i errors', (etcdctl, count) => {
   expect(scriptComplaints(scenarioOf({ steps: [{ etcdctl }] }))).toHaveLength(count);
 });

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { rowsOf, sabotages } from '../../chaos/scenario/sabotages.ts';
+import { scenarioFolder } from '../../support/scenario-folder.ts';
 import { chaosProject } from './project.ts';
 
 const rows = Object.entries(sabotages).map(([key, row]) => ({ key, ...row }));
@@ -62,7 +63,7 @@ describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
       's.yaml': `awaitCalls: [web]
 probes: { calm: { never: /panic/ } }
 steps:
-  - run: "false; true"
+  - run: "set +e; false; true"
   - run: sleep 1000 &
   - run: sh -c 'sleep 1000 &'
   - run: sleep 1000 & kill $!
@@ -85,7 +86,6 @@ settle: 0s`,
 
     const expected = [
       /s.yaml:2:.* slashes/,
-      /s.yaml:4:.* set -e/,
       /s.yaml:5:.* background command/,
       /s.yaml:6:.* background process/,
       /s.yaml:12:.* same election as before the command in line 11/,
@@ -99,6 +99,15 @@ settle: 0s`,
     for (const code of ['reused-election', 'silent-process']) expect(read('evidence/summary.md')).toContain(code);
     expect(read('healed')).toContain('without an observed effect');
     expect(read('evidence/result.json')).toContain('`kill web` still keeps web down; db is still stopped');
+  });
+
+  it.for([
+    ['a step', 'steps: [{ run: "echo lost; false; true" }]'],
+    ['a check', 'probes: { audit: { exec: "echo lost; false; true" } }\nsteps: [{ wait: 1ms }]'],
+    ['an action', 'actions: { buy: { exec: "echo lost; false; true" } }\nsteps: [{ action: buy }]'],
+  ])('%s stops at its first failed command', async ([, scenario], context) => {
+    const { run } = scenarioFolder(context, { Procfile: 'web: exec sleep 1000' }, `settle: 0s\n${scenario}`);
+    context.expect(await run()).toMatch(/lost.* set \+e.*exit [13]$/s);
   });
 
   it('a failed etcdctl in the setup fails the run, and skips the steps', async (context) => {

@@ -162,7 +162,7 @@ it('etcdctl in a test without members warns of its default address, unless it ha
     { etcdctl: 'version' },
     { etcdctl: `version --endpoints ${url}` },
     {
-      run: 'clusterctl etcdctl get a -w unknown 2> default; clusterctl etcdctl get a -w unknown --endpoints x 2> named; :',
+      run: 'set +e; clusterctl etcdctl get a -w unknown 2> default; clusterctl etcdctl get a -w unknown --endpoints x 2> named; :',
     },
   ];
   write('s.yaml', `cluster: { procfile: Procfile }\nsettle: 0s\nsteps:\n${stringify(steps)}`);

@@ -20,6 +20,8 @@ export interface ProgramOptions {
   readonly log: string;
   /** Marks everything that the program starts, so that it can be ended. */
   readonly tag: string;
+  /** Whether the shell exits at the first failed command. */
+  readonly stopsAtFailure?: boolean;
 }
 
 export class Program {
@@ -31,20 +33,27 @@ export class Program {
   /** Resolves when the program has exited. */
   readonly ended: Promise<Exit>;
   readonly tag: string;
+  readonly stopsAtFailure: boolean;
   readonly #shell: Shell;
   #exit: Exit | null = null;
   #hadLeftovers = false;
   readonly #clock: Clock;
 
   /** Starts the program in a process group of its own, so that a Ctrl-C in the terminal leaves it to `end`. */
-  constructor({ command, cwd, env, log, tag }: ProgramOptions, clock: Clock) {
+  constructor({ command, cwd, env, log, tag, stopsAtFailure = false }: ProgramOptions, clock: Clock) {
     this.#clock = clock;
     this.command = command;
     this.log = log;
     this.tag = tag;
+    this.stopsAtFailure = stopsAtFailure;
     const output = openSync(log, 'a');
     this.logStart = fstatSync(output).size;
-    this.#shell = runShell(command, { cwd, env: taggedEnvironment(env, tag), stdio: ['ignore', output, output] });
+    this.#shell = runShell(command, {
+      cwd,
+      env: taggedEnvironment(env, tag),
+      stopsAtFailure,
+      stdio: ['ignore', output, output],
+    });
     closeSync(output);
     this.ended = this.#shell.exited.then((exit) => {
       this.#exit = exit;

@@ -268,7 +268,10 @@ export class StepContext {
     return this.startAppending(command, `${name}${number === 1 ? '' : `-${number}`}`, env);
   }
 
-  /** Starts a program that appends its output to the log file of this name. `place` replaces the scenario's. */
+  /**
+   * Starts a program that appends its output to the log file of this name. It stops at its first failed command, unless
+   * it has a `place` of its own: then it is the ready check of a process, and runs as it does for the supervisor.
+   */
   startAppending(command: string, name: string, env: EnvironmentVariables = {}, place?: ShellPlace): Program {
     const { run, cwd, logs } = this.#options;
     const tag = run.supervisor.newTag();
@@ -284,6 +287,7 @@ export class StepContext {
         },
         log: join(logs, `${name}.log`),
         tag,
+        stopsAtFailure: place === undefined,
       },
       this.clock,
     );

@@ -5,6 +5,7 @@ import { expand } from '../../../base/expand.ts';
 import { type AttemptContext, attempt, defaultBodyBytesMax } from '../../../supervisor/ready/attempt.ts';
 import type { AttemptResult, Check } from '../../../supervisor/ready/check.ts';
 import type { CommandRunner } from '../../../supervisor/ready/command.ts';
+import { withErrexitAdvice } from '../../scenario/scripts.ts';
 import { lastWords, type Program } from './program.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -53,7 +54,10 @@ export async function timedAttempt(
     run,
     bodyBytesMax: defaultBodyBytesMax,
   });
-  return { askedMs, answeredMs: exitedMs ?? context.clock.monotonicMs(), result };
+  const answeredMs = exitedMs ?? context.clock.monotonicMs();
+  const mayHaveStopped = check.type === 'exec' && program?.stopsAtFailure && result.type === 'wrong';
+  if (!mayHaveStopped) return { askedMs, answeredMs, result };
+  return { askedMs, answeredMs, result: { ...result, message: withErrexitAdvice(result.message, check.command) } };
 }
 
 export function expandCheck(check: Check<string | number>, context: Pick<StepContext, 'expand'>): Check {

@@ -19,8 +19,8 @@ export function commandLoad(command: string, { context, history }: LoadOptions, 
   let program: Program | undefined;
   return {
     async start() {
-      // With this trap, the shell waits for its command after SIGTERM, and passes on the exit code.
-      program = context.start(`trap exit TERM; ${command}`, 'load', { [historyVariable]: resolve(history) });
+      // With this trap, the shell waits for its command after SIGTERM, and passes on the exit code. A load's requests may fail.
+      program = context.start(`set +e; trap exit TERM; ${command}`, 'load', { [historyVariable]: resolve(history) });
     },
     async finish() {
       invariant(program !== undefined, 'a load is started before it is finished');

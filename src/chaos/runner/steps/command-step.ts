@@ -17,7 +17,7 @@ import { addresseesOf } from '../../scenario/addressees.ts';
 import { type Names, nameVariables } from '../../scenario/names.ts';
 import type { Addressee } from '../../scenario/scenario.ts';
 import type { Task } from '../../scenario/schedule.ts';
-import { backgroundAdvice, explainsLeftovers } from '../../scenario/scripts.ts';
+import { backgroundAdvice, explainsLeftovers, withErrexitAdvice } from '../../scenario/scripts.ts';
 import { sidesOf } from '../../scenario/sides.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
@@ -101,11 +101,10 @@ async function runCommand(
   await context.end(program);
   if (exit === null) return late(context, startMs, `not done within ${withinMs} ms (within sets the timeout)`);
   const output = lastWords(program);
-  const done: Done = {
-    outcome: exit.code === 0 ? 'passed' : 'failed',
-    detail: output === '' ? describeExit(exit) : output,
-  };
-  if (done.outcome !== 'passed' || !program.hadLeftovers || explainsLeftovers(command)) return done;
+  const detail = output === '' ? describeExit(exit) : output;
+  if (exit.code !== 0) return { outcome: 'failed', detail: withErrexitAdvice(detail, command) };
+  const done: Done = { outcome: 'passed', detail };
+  if (!program.hadLeftovers || explainsLeftovers(command)) return done;
 
   const text = `a background process was terminated when this step ended (${backgroundAdvice})`;
   return { ...done, warning: qualifier('background-process', text) };

@@ -32,7 +32,6 @@ async function lint(...args: Parameters<typeof problemsOf>): Promise<readonly st
 it.each([
   ['doubtful-step', 'steps: [{ fault: resume etcd1 }, { fault: pause etcd1 }]'],
   ['unmatched-pattern', `${plain}\nexplore: { only: [dbb] }`],
-  ['ignored-exit-code', 'steps: [{ run: "false; true" }]'],
   ['background-process', 'steps: [{ run: sleep 1 & }]'],
   ['empty-check', `probes: { calm: { never: /panic/ } }\n${wait}`],
   [
