@@ -318,14 +318,6 @@ const table = {
     meaning: 'a `run` step or a block of `during` began under a timed fault, and succeeded only after it',
     remedy: 'drop `for`, or accept the warning if your code is meant to outlast the fault',
   },
-  'gap-ended-by-heal': {
-    level: 'warning',
-    isOfSteps: true,
-    meaning:
-      'a probe, `leaderless` or `writeGap` has kept its limit only because a fault ended, although a quorum or a standby was left',
-    remedy:
-      'for a probe, add `{ wait: recovered }` before the heal, or set `needsMajority` if a standby cannot serve alone; otherwise let the fault last longer than the limit',
-  },
   'no-successor': {
     level: 'warning',
     meaning: 'no other member took over from the leader, in a step with `until: failover` or in any trial of a search',

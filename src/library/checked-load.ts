@@ -10,8 +10,9 @@ import { LoadThread } from '../chaos/load/etcd/load-thread.ts';
 import { defaultLoad, loadPlan, operations } from '../chaos/load/etcd/plan.ts';
 import type { Span } from '../chaos/result/result.ts';
 import { judge } from '../chaos/runner/judge.ts';
+import type { GapVerdict } from '../chaos/runner/test-judge.ts';
 import { ClusterError, type Load, type LoadOptions, type PassedCheck } from './api.ts';
-import { monotonicMs } from './real-time.ts';
+import { monotonicMs, nextPoll } from './real-time.ts';
 import { milliseconds } from './time.ts';
 import type { Warnings } from './warnings.ts';
 
@@ -19,8 +20,6 @@ export class CheckedLoad implements Load {
   readonly thread: LoadThread;
   /** On the clock of `monotonicMs`. */
   readonly startMs = monotonicMs();
-  /** After `check`: the gaps that have met `writeGap`. */
-  readonly gaps: Span[] = [];
   readonly #history: string;
   readonly #isKept: boolean;
 
@@ -62,14 +61,28 @@ export class CheckedLoad implements Load {
     return { ok, failed, unknown };
   }
 
+  /** Resolves when a write is acknowledged, or when the load has missed this limit. */
+  async untilWritten(writeGapMs: number): Promise<void> {
+    const hasWritten = this.thread.watchWrites();
+    const { beyondLimitMs } = await import('../chaos/runner/faults/heal-wait.ts');
+    for (const endMs = monotonicMs() + writeGapMs + beyondLimitMs; !hasWritten() && monotonicMs() < endMs; )
+      await nextPoll();
+  }
+
   /** Ends the load and judges it. The cluster must be healed before. Without a limit, `writeGapMs` is null. */
-  async check(writeGapMs: number | null): Promise<readonly PassedCheck[]> {
+  async check(
+    writeGapMs: number | null,
+    clausesOf: (gaps: readonly Span[]) => Promise<GapVerdict['clauses']>,
+  ): Promise<readonly PassedCheck[]> {
     const regression = await this.thread.finish().catch((error: unknown) => {
       throw new ClusterError('inconclusive', messageOf(error));
     });
-    const { historyChecks, ofOwnLoad } = await import('../chaos/runner/expect/history-checks.ts');
-    const onGap = (fromMs: number, toMs: number) => void this.gaps.push({ fromMs, toMs });
-    const results = historyChecks(this.#history, { promises: new Map(), writeGapMs, onGap }).map(ofOwnLoad).map(judge);
+    const { historyChecks, ofOwnLoad, withWriteGapClause } = await import('../chaos/runner/expect/history-checks.ts');
+    const gaps: Span[] = [];
+    const onGap = (fromMs: number, toMs: number) => void gaps.push({ fromMs, toMs });
+    const reports = historyChecks(this.#history, { promises: new Map(), writeGapMs, onGap }).map(ofOwnLoad);
+    const clauses = await clausesOf(gaps);
+    const results = reports.map((report) => judge(withWriteGapClause(report, clauses)));
     if (!this.#isKept) rmSync(this.#history, { force: true });
     const broken = results.filter(({ outcome }) => outcome === 'failed');
     if (broken.length > 0) {

@@ -134,6 +134,7 @@ function serveQueries(run: Run, summary: SummaryRecorder, ofRun: Qualifier[]): (
   const judge = new TestJudge(run, historyClock, 'summary() has its last lines');
   const replyTo = async (query: HostQuery): Promise<HostReply> => {
     if (query.type === 'summary') return { type: 'summary', text: summary.text() };
+    if (query.type === 'gaps') return { type: 'gaps', id: query.id, verdict: judge.judgeGaps(query.load) };
     const found = await judge.judge(query.event);
     return { type: 'judged', id: query.id, qualifiers: [...ofRun.splice(0), ...found] };
   };
@@ -152,7 +153,7 @@ function isQuery(message: unknown): message is HostQuery {
     typeof message === 'object' &&
     message !== null &&
     'type' in message &&
-    (message.type === 'judge' || message.type === 'summary')
+    (message.type === 'judge' || message.type === 'gaps' || message.type === 'summary')
   );
 }
 

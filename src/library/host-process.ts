@@ -13,7 +13,7 @@ import { findNode } from '../base/launch/node.ts';
 import { isPacked } from '../base/own-files.ts';
 import type { Qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
-import type { TestEvent } from '../chaos/runner/test-judge.ts';
+import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
 import type { ResetRequest } from '../run/reset.ts';
 import { ClusterError } from './api.ts';
 import type { ClusterRequest, HostQuery, HostReply, HostRequest } from './host-protocol.ts';
@@ -139,6 +139,14 @@ export class HostProcess {
     return reply?.type === 'judged' ? reply.qualifiers : [];
   }
 
+  /** Resolves to null if the cluster ends meanwhile. */
+  async judgeGaps(load: LoadGaps): Promise<GapVerdict | null> {
+    this.#hold(true);
+    const reply = await this.#ask({ type: 'gaps', id: ++this.#lastJudgeId, load });
+    this.#hold(false);
+    return reply?.type === 'gaps' ? reply.verdict : null;
+  }
+
   /** Resolves to the summary of the cluster, or to the last one if the host has ended. Empty if there is none. */
   async summary(): Promise<string> {
     this.#hold(true);
@@ -174,7 +182,7 @@ export class HostProcess {
         // The answer to a reset may cross a `close`.
         if (reply?.type === 'reset' && request.type !== 'reset') return;
         if (reply?.type === 'summary' && request.type !== 'summary') return;
-        if (reply?.type === 'judged' && (request.type !== 'judge' || request.id !== reply.id)) return;
+        if (reply !== null && 'id' in reply && !('id' in request && request.id === reply.id)) return;
         this.#waiting.delete(onReply);
         resolve(reply);
       };

@@ -5,7 +5,7 @@
 
 import type { Qualifier } from '../base/qualifier.ts';
 import type { LoadTarget } from '../chaos/load/etcd/api.ts';
-import type { TestEvent } from '../chaos/runner/test-judge.ts';
+import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
 import type { Recovery } from '../etcd/recovery.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { ResetProblem, ResetRequest } from '../run/reset.ts';
@@ -22,7 +22,9 @@ export type HostRequest =
 
 /** May be sent at any time while a cluster runs. `id` is that of the reply. */
 export type HostQuery =
-  { readonly type: 'judge'; readonly id: number; readonly event: TestEvent } | { readonly type: 'summary' };
+  | { readonly type: 'judge'; readonly id: number; readonly event: TestEvent }
+  | { readonly type: 'gaps'; readonly id: number; readonly load: LoadGaps }
+  | { readonly type: 'summary' };
 
 export interface ClusterRequest {
   readonly cluster: WantedCluster;
@@ -58,6 +60,7 @@ export type HostReply =
   | { readonly type: 'failed'; readonly code: ClusterErrorCode }
   | { readonly type: 'reset'; readonly problem: ResetProblem | null; readonly members: readonly Member[] }
   | { readonly type: 'judged'; readonly id: number; readonly qualifiers: readonly Qualifier[] }
+  | { readonly type: 'gaps'; readonly id: number; readonly verdict: GapVerdict }
   /** Also sent without a query, when a cluster ends. */
   | { readonly type: 'summary'; readonly text: string }
   /** Nothing of the cluster is left. */

@@ -5,6 +5,7 @@ import { pollUntil } from '../base/poll-until.ts';
 import { type Qualifier, qualifier, qualifiersOf } from '../base/qualifier.ts';
 import { err, ok } from '../base/result.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
+import type { Span } from '../chaos/result/result.ts';
 import type { TestEvent } from '../chaos/runner/test-judge.ts';
 import type { FaultCommand } from '../faults/table.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
@@ -398,15 +399,20 @@ export class RunningCluster implements Cluster {
     try {
       const load = await this.#load;
       if (load === null) throw new ClusterError('refused', 'there is nothing to check: call load() first');
+      const judgeGaps = (gaps: readonly Span[]) =>
+        this.#supervisor.judgeGaps({ tookMs: monotonicMs() - load.startMs, gaps });
+      if (writeGapMs !== null && (await judgeGaps([]))?.holdsHeal) await load.untilWritten(writeGapMs);
       await this.heal();
       await this.#judgeEnd();
       await this.#requireMembers(load);
       await this.caughtUp({ within });
       await this.#requireMembers(load);
-      const passed = await load.check(writeGapMs).finally(() => {
-        this.#load = null;
-      });
-      await this.#judge({ type: 'load-passed', tookMs: monotonicMs() - load.startMs, gaps: load.gaps });
+      const passed = await load
+        .check(writeGapMs, async (gaps) => (await judgeGaps(gaps))?.clauses ?? [])
+        .finally(() => {
+          this.#load = null;
+        });
+      await this.#judge({ type: 'load-passed', tookMs: monotonicMs() - load.startMs });
       const error = this.#warnings.takeError();
       if (error !== null) throw error;
       return passed;

@@ -1,7 +1,7 @@
 /** The supervisor of one cluster, which runs in a process of its own. */
 
 import type { Qualifier } from '../base/qualifier.ts';
-import type { TestEvent } from '../chaos/runner/test-judge.ts';
+import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
 import type { ResetRequest } from '../run/reset.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { AnyRequest, ControlReply } from '../supervisor/control/protocol.ts';
@@ -67,6 +67,11 @@ export class SupervisorProcess {
   /** Resolves to the qualifiers that follow from an event of a test. A cluster that has ended has none. */
   async judge(event: TestEvent): Promise<readonly Qualifier[]> {
     return this.#closing === null ? this.#host.judge(event) : [];
+  }
+
+  /** Resolves to null if the cluster has ended. */
+  async judgeGaps(load: LoadGaps): Promise<GapVerdict | null> {
+    return this.#closing === null ? this.#host.judgeGaps(load) : null;
   }
 
   /** Never rejects, so that it cannot hide the error of a test. Only a host that was killed leaves no summary. */

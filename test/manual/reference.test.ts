@@ -32,7 +32,8 @@ const commandHelps = await Promise.all(
 function ruleText(timing: Timing): string {
   if (timing.rule === 'none') return `not timed: ${timing.reason}`;
   if (timing.rule === 'until-heal') return `counts only what happens before the heal; a miss is ${timing.otherwise}`;
-  if (timing.rule === 'gap') return `\`gap-ended-by-heal\` if the time without ${timing.missing} lasted until a heal`;
+  if (timing.rule === 'gap')
+    return `a heal waits for ${timing.missing}; under \`for\`, the check's line says if no failover was tested`;
   const code = timing.mayBeLong ? 'outlasted-fault' : 'passed-after-fault';
   const exception = timing.sparesNamedMember ? ', unless the fault hit a member that the check names' : '';
   return `\`${code}\` if it succeeded only after a timed fault${exception}`;

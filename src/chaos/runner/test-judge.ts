@@ -16,6 +16,7 @@ import { Crashes, type WatchedRun } from './crashes/crashes.ts';
 import { crashesOfTest, type TestEnd } from './crashes/test-crashes.ts';
 import { CountedElections } from './faults/counted-elections.ts';
 import { FaultWatch } from './faults/fault-watch.ts';
+import { pendingHeal } from './faults/heal-wait.ts';
 import { type ObservedRun, topologyOf } from './faults/observed-run.ts';
 import type { FaultRecord } from './faults/timeline.ts';
 import {
@@ -34,13 +35,23 @@ export type TestEvent =
   /** Faults were healed. */
   | { readonly type: 'healed' }
   | Succeeded
-  /**
-   * A load that ran for `tookMs` has passed. `gaps` have met the load's `writeGap`, and are on the clock of the load's
-   * history.
-   */
-  | { readonly type: 'load-passed'; readonly tookMs: number; readonly gaps: readonly Span[] }
+  /** A load that ran for `tookMs` has passed. */
+  | { readonly type: 'load-passed'; readonly tookMs: number }
   /** The test is over, so its active faults are about to end. */
   | ({ readonly type: 'ended' } & Partial<Pick<TestEnd, 'awaitsRestarts'>>);
+
+/** A load that has run for `tookMs`. `gaps` have met its `writeGap`, and are on the clock of its history. */
+export interface LoadGaps {
+  readonly tookMs: number;
+  readonly gaps: readonly Span[];
+}
+
+export interface GapVerdict {
+  /** Whether writes must succeed under the active faults, so that their heal waits for a write. */
+  readonly holdsHeal: boolean;
+  /** For each gap, the result of `gapEndedByHeal`. */
+  readonly clauses: readonly (string | null)[];
+}
 
 /** A check has succeeded. */
 interface Succeeded extends Pick<Success, 'check' | 'members'> {
@@ -85,13 +96,26 @@ export class TestJudge {
       case 'succeeded':
         return this.#judgeSuccess(event, { fromMs: nowMs - event.tookMs, toMs: nowMs });
       case 'load-passed':
-        return this.#judgeLoad(nowMs - event.tookMs, event.gaps);
+        return this.#judgeLoad(nowMs - event.tookMs);
       case 'ended':
         return [
           ...(await this.#judgeEnds(records)),
           ...(await this.#judgeCrashes(event.awaitsRestarts === true, onWait)),
         ];
     }
+  }
+
+  /** Relates the `writeGap` of a load on etcd to the faults. */
+  judgeGaps({ tookMs, gaps }: LoadGaps): GapVerdict {
+    const { records } = this.#faults.timeline;
+    const judge = whileQuorumIsLeft([etcdCluster], topologyOf(this.#run));
+    const toRunClock = runClock(this.#clock.monotonicMs() - tookMs);
+    return {
+      holdsHeal: pendingHeal(records, 'all')?.isNeedless(judge) === true,
+      clauses: gaps.map(({ fromMs, toMs }) =>
+        gapEndedByHeal({ check: 'history', fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) }, records, judge),
+      ),
+    };
   }
 
   close(): void {
@@ -151,18 +175,8 @@ export class TestJudge {
     );
   }
 
-  #judgeLoad(startMs: number, gaps: readonly Span[]): readonly Qualifier[] {
+  #judgeLoad(startMs: number): readonly Qualifier[] {
     const records = this.#faults.timeline.records.filter(({ heal }) => heal === null || heal.atMs > startMs);
-    const toRunClock = runClock(startMs);
-    const ofGaps = gaps.map(({ fromMs, toMs }) => {
-      const gap = {
-        check: 'history',
-        name: 'writeGap',
-        fromMs: toRunClock(fromMs),
-        toMs: toRunClock(toMs),
-      } as const;
-      return gapEndedByHeal(gap, records, whileQuorumIsLeft([etcdCluster], topologyOf(this.#run)));
-    });
-    return [...ofGaps, uncheckedCluster(records, this.#run.observer.observation())].filter((item) => item !== null);
+    return [uncheckedCluster(records, this.#run.observer.observation()) ?? []].flat();
   }
 }

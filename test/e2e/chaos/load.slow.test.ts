@@ -31,6 +31,13 @@ it('writes a history that gives every checker something to judge', async () => {
   expect(kept.map(({ name }) => name)).toEqual(names);
 });
 
+it('keeps a fault until a write succeeds, so that its heal does not end the write gap', async () => {
+  await using cluster = await startCluster({ flags: { 'election-timeout': 2_000 } });
+  await cluster.load();
+  await cluster.pause('leader');
+  await expect(cluster.check({ writeGap: '1s' })).rejects.toThrow('without an acknowledged write');
+});
+
 it('fails if writes never succeed again, although reads and hashes do', async () => {
   let puts = 0;
   const server = await grpcServer((stream, path) => {

@@ -86,6 +86,7 @@ export class Journal {
     const { type, outcome, call } = operation;
     if (outcome === 'ok') this.succeededMs.set(type, Math.max(call, this.succeededMs.get(type) ?? 0));
     this.#tally.add(outcome);
+    if (outcome === 'ok' && (type === 'put' || type === 'delete' || type === 'txn')) this.#tally.add('written');
     this.#file.write(operation);
   }
 

@@ -4,12 +4,12 @@ import { startThread } from '../../../base/own-files.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { hrtimeOriginMs } from '../../clock.ts';
-import type { LoadedCluster, LoadSpec, LoadTally } from './api.ts';
+import type { LoadedCluster, LoadSpec } from './api.ts';
 import { Tally } from './tally.ts';
 import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints, ReadAcross, Visit } from './thread-protocol.ts';
 
 export class LoadThread {
-  readonly tally: LoadTally;
+  readonly tally: Tally;
   readonly #cluster: LoadedCluster;
   /** The members that the clients use. A run may have several clusters. */
   readonly #memberNames: readonly string[];
@@ -147,5 +147,11 @@ export class LoadThread {
       };
       this.#worker.on('message', onNews).on('error', onError).on('exit', onExit);
     });
+  }
+
+  /** Returns a function that says whether a write was acknowledged since this call. */
+  watchWrites(): () => boolean {
+    const before = this.tally.written;
+    return () => this.tally.written > before;
   }
 }

@@ -2,7 +2,7 @@
 import type { LoadTally } from './api.ts';
 import type { OperationOutcome } from './outcome.ts';
 
-const places = { ok: 0, failed: 1, unknown: 2, missed: 3 } as const;
+const places = { ok: 0, failed: 1, unknown: 2, missed: 3, written: 4 } as const;
 
 export class Tally implements LoadTally {
   readonly memory: SharedArrayBuffer;
@@ -13,7 +13,7 @@ export class Tally implements LoadTally {
     this.#counts = new Uint32Array(memory);
   }
 
-  add(what: OperationOutcome | 'missed'): void {
+  add(what: OperationOutcome | 'missed' | 'written'): void {
     Atomics.add(this.#counts, places[what], 1);
   }
 
@@ -27,6 +27,11 @@ export class Tally implements LoadTally {
 
   get unknown(): number {
     return Atomics.load(this.#counts, places.unknown);
+  }
+
+  /** The acknowledged writes, which `ok` includes. */
+  get written(): number {
+    return Atomics.load(this.#counts, places.written);
   }
 
   get missed(): number {

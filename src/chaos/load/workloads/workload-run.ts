@@ -171,6 +171,12 @@ export class WorkloadRun {
     return this.#visits.write(node);
   }
 
+  /** Returns a function that says whether a write that was sent after this call has been acknowledged. */
+  watchWrites(): () => boolean {
+    const startMs = now();
+    return () => this.#writtenMs >= startMs;
+  }
+
   /** See `Visits.askMany`. */
   sendWrites(node: string, count: number, options: WriteOptions): Promise<Written> | null {
     if (options.isAlone) this.restUntil(options.signal);

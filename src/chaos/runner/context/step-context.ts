@@ -19,6 +19,7 @@ import type { Check } from '../../../supervisor/ready/check.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { AssertionFiles } from '../assertions/assertion-files.ts';
 import { FaultWatch } from '../faults/fault-watch.ts';
+import type { GapSource } from '../faults/heal-wait.ts';
 import { pause, pollUntil } from '../waits.ts';
 import { IdleGate } from './idle-gate.ts';
 import { ListeningPorts } from './listening-ports.ts';
@@ -86,6 +87,8 @@ export class StepContext {
   readonly metExpectations: { readonly subject: string; readonly atMs: number }[] = [];
   /** When each step `wait: recovered` has passed. */
   readonly recoveriesMs: number[] = [];
+  /** The checks for which a heal waits. */
+  readonly gapSources: GapSource[] = [];
   /** The variables that describe the last action to commands and URLs. */
   actionVariables: Readonly<Record<string, string>> = {};
   readonly #violated = new AbortController();

@@ -11,6 +11,7 @@ import { weakerConsistency } from '../../history/workloads/check.ts';
 import type { Workload } from '../../history/workloads/history.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { Expectations, PromiseName } from '../../scenario/scenario.ts';
+import { withClause } from '../faults/under-fault.ts';
 import { inconclusive } from '../judge.ts';
 
 /** The longest line. A read of many keys is one line, and a whole history of Jepsen may be. */
@@ -101,6 +102,11 @@ export function historyChecks(
 export function ofOwnLoad(report: CheckReport): CheckReport {
   if (report.subject !== 'lost writes' || report.outcome !== 'passed') return report;
   return { ...report, detail: `${report.detail}; only the writes of clusterctl's own load are checked` };
+}
+
+/** Adds to the line of `writeGap` that a heal has ended one of its gaps. */
+export function withWriteGapClause(report: CheckReport, clauses: readonly (string | null)[]): CheckReport {
+  return report.subject === 'write gap' ? { ...report, detail: withClause(report.detail, clauses) } : report;
 }
 
 function reportOf({ check, verdict }: Finding, coverage: Coverage, { writeGapMs }: CheckLimits): CheckReport {

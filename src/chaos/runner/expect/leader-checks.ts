@@ -13,14 +13,18 @@ import type { Check, Verdicts } from '../check.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { type AwaitedGap, beyondLimitMs, type PendingHeal } from '../faults/heal-wait.ts';
 import { type ObservedRun, topologyOf } from '../faults/observed-run.ts';
-import { gapEndedByHeal, whileQuorumIsLeft } from '../faults/under-fault.ts';
+import { gapEndedByHeal, whileQuorumIsLeft, withClause } from '../faults/under-fault.ts';
 import { inconclusive } from '../judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
 
-type LeaderContext = Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'qualify'> & {
+type LeaderContext = Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'gapSources'> & {
   readonly run: ObservedRun & { readonly observer: Observer };
 };
+
+/** How much longer than its limit a heal waits for a cluster whose time without a leader is excused. */
+const excusedMaxMs = 10_000;
 
 export class LeaderChecks implements Check {
   readonly afterViolation = 'safety';
@@ -44,6 +48,7 @@ export class LeaderChecks implements Check {
     this.#clock = context.clock;
     this.#observer = observer;
     this.#expect = expect;
+    context.gapSources.push((heal) => expect.leaderless.flatMap((limit) => this.#gapsBefore(heal, limit)));
     this.#leave = [
       observer.follow((event) => {
         this.#timeline.add(event);
@@ -130,10 +135,10 @@ export class LeaderChecks implements Check {
     const excuse = gaps.some(({ excusedMs }) => excusedMs > 0) ? ', not counting the time that faults excuse' : '';
     const detail = `at most ${Math.round(longestMs)} ms without a leader${excuse}`;
     if (longestMs <= limitMs) {
-      for (const { group, when } of gaps) this.#warnIfEndedByHeal(group, when);
+      const clauses = gaps.map(({ group, when }) => this.#healClause(group, when));
       const seen = this.#timeline.periods.filter((period) => ids.includes(period.cluster)).length;
       const coverage = [{ what: 'leaders', phase: 'run', required: 1, seen, advice: 'add wait: leader' }] as const;
-      return { kind: 'leaderless', outcome: 'passed', detail, coverage };
+      return { kind: 'leaderless', outcome: 'passed', detail: withClause(detail, clauses), coverage };
     }
     const tooLong = gaps.filter(({ countedMs }) => countedMs > limitMs);
     const { when, excusedMs = 0 } =
@@ -145,11 +150,23 @@ export class LeaderChecks implements Check {
     );
   }
 
-  #warnIfEndedByHeal(group: string, when: Span): void {
+  #healClause(group: string, when: Span): string | null {
     const { faults, run } = this.#context;
-    const gap = { check: 'leaderless', name: 'leaderless', ...when } as const;
-    const warning = gapEndedByHeal(gap, faults.timeline.records, whileQuorumIsLeft([group], topologyOf(run)));
-    if (warning !== null) this.#context.qualify(warning.code, warning.text, 0);
+    const gap = { check: 'leaderless', ...when } as const;
+    return gapEndedByHeal(gap, faults.timeline.records, whileQuorumIsLeft([group], topologyOf(run)));
+  }
+
+  #gapsBefore({ isNeedless }: PendingHeal, { cluster, limitMs }: LeaderlessLimit): readonly AwaitedGap[] {
+    const groups = new Set(this.#members(cluster).map(clusterNameOf));
+    const isAwaited = (group: string) =>
+      this.#gaps(cluster, Number.POSITIVE_INFINITY).some(
+        (gap) => gap.group === group && gap.isOpen && gap.countedMs <= limitMs + beyondLimitMs,
+      );
+    // Time that faults excuse does not count, so it would never use up the limit.
+    const endMs = this.#clock.monotonicMs() + limitMs + excusedMaxMs;
+    return [...groups]
+      .filter((group) => isNeedless(whileQuorumIsLeft([group], topologyOf(this.#context.run))))
+      .map((group) => ({ name: 'leaderless', isOver: () => !isAwaited(group) || this.#clock.monotonicMs() > endMs }));
   }
 
   /** Returns the times without a leader, on the clock of the run. */
@@ -161,13 +178,16 @@ export class LeaderChecks implements Check {
     readonly when: Span;
     readonly countedMs: number;
     readonly excusedMs: number;
+    readonly isOpen: boolean;
   }[] {
+    const nowMs = this.#clock.now();
     const names = new Map(this.#members(cluster).map((one) => [one.member.clusterId ?? '', clusterNameOf(one)]));
     return [...names].flatMap(([id, name]) =>
-      this.#timeline.leaderless(this.#clock.now(), [id]).map(({ fromMs, toMs }) => {
+      this.#timeline.leaderless(nowMs, [id]).map(({ fromMs, toMs }) => {
         const when = { fromMs: fromUnixMs(fromMs, this.#clock), toMs: fromUnixMs(toMs, this.#clock) };
         const excusedMs = this.#impact.leaderlessMs(name, when);
-        return { group: name, when, excusedMs, countedMs: toMs - fromMs - excusedMs - Math.max(0, when.toMs - endMs) };
+        const countedMs = toMs - fromMs - excusedMs - Math.max(0, when.toMs - endMs);
+        return { group: name, when, excusedMs, countedMs, isOpen: toMs === nowMs };
       }),
     );
   }

@@ -28,8 +28,6 @@ export interface Success extends Span {
 /** A time without a leader, an acknowledged write or a good response, which has stayed within its limit. */
 export interface Gap extends Span {
   readonly check: CheckWith<'gap'>;
-  /** What the user's file calls the check, such as `writeGap` or `probe page`. */
-  readonly name: string;
   /** Present if a request has failed: when the last good request before the gap began. */
   readonly lastGoodMs?: number;
   /** A heal that is announced this long after the gap has still ended the gap. The default is 0. */
@@ -79,10 +77,10 @@ export function lateSuccess(
 }
 
 /**
- * Returns a warning if the gap lasted until a heal, although a correct system would have ended the gap under the fault.
- * The limit then has measured the length of the fault, and not the failover.
+ * Returns a clause for the check's line if the gap lasted until a heal, although a correct system would have ended the gap
+ * under the fault. The limit then has measured the length of the fault, and not the failover.
  */
-export function gapEndedByHeal(gap: Gap, records: readonly FaultRecord[], isAvoidable: GapJudge): Qualifier | null {
+export function gapEndedByHeal(gap: Gap, records: readonly FaultRecord[], isAvoidable: GapJudge): string | null {
   const lasting = records.filter(isLasting);
   const ended = lasting.find((record) => {
     if (!lastsUntilHeal(gap, record)) return false;
@@ -92,17 +90,13 @@ export function gapEndedByHeal(gap: Gap, records: readonly FaultRecord[], isAvoi
   });
   if (ended === undefined) return null;
 
-  const seen = `${gap.name}: the ${durationText(gap.toMs - gap.fromMs)} without ${missingIn(gap.check)} ended only after the heal of \`${ended.fault.command}\``;
-  if (gap.check !== 'probe')
-    return qualifier(
-      'gap-ended-by-heal',
-      `${seen}, although a quorum was left: let the fault last longer than the limit`,
-    );
-  const steps = ended.fault.healsMs === null ? 'add' : 'drop `for`, and add';
-  return qualifier(
-    'gap-ended-by-heal',
-    `${seen}, so an application that never fails over would pass too: ${steps} the step { wait: recovered } before the heal`,
-  );
+  return `no failover was tested: the ${durationText(gap.toMs - gap.fromMs)} without ${missingIn(gap.check)} ended only after the heal of \`${ended.fault.command}\``;
+}
+
+/** Appends the first clause of `gapEndedByHeal`, if any, to the line of a check. */
+export function withClause(detail: string, clauses: readonly (string | null)[]): string {
+  const clause = clauses.find((one) => one !== null);
+  return clause === undefined ? detail : `${detail}; ${clause}`;
 }
 
 /** Returns the judge of a gap in these clusters: a cluster with a quorum must elect a leader, and accept writes. */
@@ -152,7 +146,7 @@ function endOf({ fault: { injectedMs, healsMs }, fromMs, heal }: FaultRecord): n
 }
 
 /** After a fault on all members or on the majority, a check can only be about the recovery. */
-function isMeantToStop({ fault }: FaultRecord): boolean {
+export function isMeantToStop({ fault }: FaultRecord): boolean {
   return fault.share === 'all' || fault.share === 'majority';
 }
 

@@ -64,6 +64,7 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
         },
       );
     },
+    watchWrites: () => thread?.watchWrites() ?? (() => true),
     aroundFault: ({ type }, execute) => (type === 'restore' && thread ? thread.aroundRestore(execute) : execute()),
     writeAt(member) {
       const endpoint = context.members.get(member);

@@ -2,7 +2,6 @@
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Qualifier } from '../../../base/qualifier.ts';
 import type { Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { clusterNames } from '../../../supervisor/participant.ts';
@@ -15,7 +14,9 @@ import type { FaultImpact } from '../clusters/fault-impact.ts';
 import type { MemberClient } from '../clusters/member-requests.ts';
 import { excuseWriteGap } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { withWriteGapClause } from '../expect/history-checks.ts';
 import { MemberWrites, probeKey } from '../expect/member-writes.ts';
+import { type AwaitedGap, beyondLimitMs, type PendingHeal } from '../faults/heal-wait.ts';
 import { topologyOf } from '../faults/observed-run.ts';
 import { gapEndedByHeal, uncheckedCluster, whileQuorumIsLeft } from '../faults/under-fault.ts';
 import { inconclusive } from '../judge.ts';
@@ -56,6 +57,19 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
   constructor(request: ScenarioRequest, context: StepContext) {
     this.#request = request;
     this.#context = context;
+    context.gapSources.push((heal) => this.#gapsBefore(heal));
+  }
+
+  /** A load whose writes cannot be followed gets its whole limit under the faults. */
+  #gapsBefore({ lastFaultMs, isNeedless }: PendingHeal): readonly AwaitedGap[] {
+    const { run, stalls } = this.#context;
+    const { writeGapMs } = this.#request.scenario.expect;
+    if (this.#load === null || writeGapMs === null) return [];
+    const { groups = clusterNames(run.participants) } = this.#load;
+    if (!isNeedless(whileQuorumIsLeft(groups, topologyOf(run)))) return [];
+    const hasWritten = this.#load.watchWrites?.();
+    const endMs = (hasWritten ? stalls.runningMs() : stalls.runningMs(lastFaultMs)) + writeGapMs + beyondLimitMs;
+    return [{ name: 'writeGap', isOver: () => hasWritten?.() === true || stalls.runningMs() > endMs }];
   }
 
   /** Resolves to null, or to the reason why the load cannot start. */
@@ -200,14 +214,17 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
     const excusedMs = (fromMs: number, toMs: number) =>
       impact.lostMs(groups, { fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) });
     const { run, faults } = this.#context;
-    const warn = (warning: Qualifier | null) => warning && this.#context.qualify(warning.code, warning.text, 0);
+    const clauses: (string | null)[] = [];
     const onGap = (fromMs: number, toMs: number) => {
-      const gap = { check: 'history', name: 'writeGap', fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) } as const;
-      warn(gapEndedByHeal(gap, faults.timeline.records, whileQuorumIsLeft(groups, topologyOf(run))));
+      const gap = { check: 'history', fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) } as const;
+      clauses.push(gapEndedByHeal(gap, faults.timeline.records, whileQuorumIsLeft(groups, topologyOf(run))));
     };
-    if (scenario.load.type === 'plan') warn(uncheckedCluster(faults.timeline.records, run.observer.observation()));
+    const unchecked =
+      scenario.load.type === 'plan' ? uncheckedCluster(faults.timeline.records, run.observer.observation()) : null;
+    if (unchecked !== null) this.#context.qualify(unchecked.code, unchecked.text, 0);
     return load
       .check({ ...scenario.expect, isUnfinished, excusedMs, onGap }, counts)
+      .map((report) => withWriteGapClause(report, clauses))
       .map((report) =>
         excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context, (span) =>
           impact.lostMs(groups, span),

@@ -76,6 +76,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
       }
       return last;
     },
+    watchWrites: () => workload?.watchWrites() ?? (() => true),
     aroundFault: (command, execute) =>
       workload && isInjection(command) ? workload.aroundInjection(execute) : execute(),
     aroundSequence: (execute) => workload?.aroundSequence(execute) ?? execute(),

@@ -1,8 +1,4 @@
-/**
- * Warns of a probe that has passed because a heal ended the probe's outage, where a failover should have ended the
- * outage. Pure.
- */
-import type { Qualifier } from '../../../base/qualifier.ts';
+/** Finds the outages of a probe that a failover should end, and not a heal. Pure. */
 import { endsOf } from '../../../faults/model/link-resolver.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import { isInCluster } from '../../../supervisor/participant.ts';
@@ -25,16 +21,14 @@ export interface ProbedRun {
 /** A heal is announced when it is complete, so the response that the heal releases may arrive this much earlier. */
 const announcementMs = 100;
 
-/** Returns the warning for the first such gap, or null. */
-export function outageEndedByHeal(
-  probe: Pick<BoundProbe, 'name' | 'check' | 'limits' | 'needs' | 'process' | 'ports'>,
-  gaps: readonly ProbeGap[],
-  { records, topology, now, expectedMs }: ProbedRun,
-): Qualifier | null {
+type JudgedProbe = Pick<BoundProbe, 'name' | 'check' | 'limits' | 'needs' | 'process' | 'ports'>;
+
+/** Returns the judge of a probe's gap: a fault has stopped a member, and the faults would not excuse the probe. */
+export function whileProbeCanRecover(probe: JudgedProbe, topology: Topology, now: Observation): GapJudge {
   const { participants } = topology;
   const asked = askedBy(probe, participants);
   const members = participants.filter(isInCluster).map(({ name }) => name);
-  const isAvoidable: GapJudge = (healed, active) => {
+  return (healed, active) => {
     if (healed.harm !== 'stops' || !touchedBy(healed).some((name) => members.includes(name))) return false;
     // A slow link may excuse a late response, but does not prevent a failover.
     const faults = active.filter(({ harm }) => harm !== 'slows');
@@ -44,13 +38,21 @@ export function outageEndedByHeal(
     const withCalls = { ...topology, calls: [...topology.calls, ...assumed] };
     return !isExcused(probe, asked, withCalls, faults, standbysUnder(faults, participants, now));
   };
+}
 
+/** Returns the clause of `gapEndedByHeal` for the first such gap, or null. */
+export function outageEndedByHeal(
+  probe: JudgedProbe,
+  gaps: readonly ProbeGap[],
+  { records, topology, now, expectedMs }: ProbedRun,
+): string | null {
+  const isAvoidable = whileProbeCanRecover(probe, topology, now);
   for (const gap of gaps) {
     const metMs = expectedMs.find((ms) => gap.fromMs < ms && ms <= gap.toMs + announcementMs);
     const end = metMs === undefined ? { slackMs: announcementMs } : { toMs: Math.min(metMs, gap.toMs) };
-    const measured = { ...gap, ...end, check: 'probe', name: `probe ${probe.name}` } as const;
-    const warning = gapEndedByHeal(measured, records, isAvoidable);
-    if (warning !== null) return warning;
+    const measured = { ...gap, ...end, check: 'probe' } as const;
+    const clause = gapEndedByHeal(measured, records, isAvoidable);
+    if (clause !== null) return clause;
   }
   return null;
 }

@@ -7,13 +7,16 @@ import type { CheckReport, ProbeResult } from '../../result/result.ts';
 import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { expandCheck } from '../context/timed-attempt.ts';
+import type { AwaitedGap, PendingHeal } from '../faults/heal-wait.ts';
 import { type ObservedRun, topologyOf } from '../faults/observed-run.ts';
+import { withClause } from '../faults/under-fault.ts';
 import { pause } from '../waits.ts';
 import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts';
-import { outageEndedByHeal } from './ended-by-heal.ts';
+import { outageEndedByHeal, whileProbeCanRecover } from './ended-by-heal.ts';
 import { type FollowedFaults, followFaults } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
+import { ProbeRecovery } from './probe-recovery.ts';
 import { type StuckPool, stuckPoolOf, stuckWatchMs, withStuckPool } from './stuck-pool.ts';
 
 type ProbesContext = ProbeContext &
@@ -32,7 +35,7 @@ type ProbesContext = ProbeContext &
     | 'metExpectations'
     | 'recoveriesMs'
     | 'isFromSearch'
-    | 'qualify'
+    | 'gapSources'
     | 'noteViolation'
     | 'admits'
   > & { readonly run: ObservedRun & Pick<Run, 'listen' | 'allUnfinished'> };
@@ -48,6 +51,9 @@ export class Probes {
   readonly #listening = new AbortController();
   readonly #results: ProbeResult[] = [];
   readonly #polls: Promise<ProbeReport>[] = [];
+  readonly #recoveries = new Map<string, ProbeRecovery>();
+  /** The probes that have failed for certain, or are not polled any more. */
+  readonly #decided = new Set<string>();
   #failed: readonly BoundProbe[] = [];
   #hasStarted = false;
   #isSettling = false;
@@ -114,6 +120,7 @@ export class Probes {
   async start(lingerMs = 0): Promise<void> {
     const { interrupted } = this.#context;
     this.#hasStarted = true;
+    this.#context.gapSources.push((heal) => this.#gapsBefore(heal));
     if (interrupted.aborted) this.#abort();
     interrupted.addEventListener('abort', () => this.#abort());
     const options = {
@@ -134,14 +141,40 @@ export class Probes {
         const onAttempt = (goodMs: number | null, isViolated: boolean) => {
           context.goodMs.set(probe.name, goodMs);
           if (goodMs !== null || isViolated) context.unprovenProbes.delete(probe.name);
+          if (isViolated) this.#decided.add(probe.name);
           if (isViolated) context.noteViolation();
           asked();
         };
         const onOutage = (staysDown: boolean) => void context.lostProbes[staysDown ? 'add' : 'delete'](probe.name);
-        const polled = pollProbe(probe, context, { ...options, ...fairness, onAttempt, onOutage }).finally(asked);
+        const recovery = new ProbeRecovery(probe, context.stalls);
+        this.#recoveries.set(probe.name, recovery);
+        const attempt = (signal: AbortSignal) => recovery.follow(context.clock.monotonicMs(), probe.attempt(signal));
+        const polled = pollProbe({ ...probe, attempt }, context, {
+          ...options,
+          ...fairness,
+          onAttempt,
+          onOutage,
+        }).finally(() => {
+          this.#decided.add(probe.name);
+          asked();
+        });
         this.#polls.push(polled.then((report) => withSuccessor(report, fairness)));
       });
     await Promise.all(this.#polled.map(askOnce));
+  }
+
+  #gapsBefore({ lastFaultMs, isNeedless }: PendingHeal): readonly AwaitedGap[] {
+    const { run, clock, recoveringProbes } = this.#context;
+    const dueMs = clock.monotonicMs();
+    return this.#polled.flatMap((probe) => {
+      const { name } = probe;
+      const recovery = this.#recoveries.get(name);
+      if (!recovery || !isNeedless(whileProbeCanRecover(probe, topologyOf(run), run.observer.observation()))) return [];
+      // In a fair scenario, the limit counts from the end of the probe's excuse.
+      const hasMissedLimit = () => recovery.hasMissedLimit && recoveringProbes.get(name)?.() !== true;
+      const isOver = () => this.#decided.has(name) || recovery.hasRecovered(lastFaultMs, dueMs) || hasMissedLimit();
+      return { name: `probe ${name}`, isOver };
+    });
   }
 
   /** Keeps polling for this long, without counting successes toward percentages. */
@@ -159,8 +192,7 @@ export class Probes {
     const pool = this.#stuckPool;
     const reports = polled.map((report, at) => withStuckPool(report, this.#polled[at]?.limits.outageMs ?? null, pool));
     this.#failed = this.#polled.filter((_, at) => reports[at]?.verdict.outcome === 'failed');
-    for (const [at, probe] of this.#polled.entries()) this.#warnIfEndedByHeal(probe, reports[at]);
-    return this.#checksOf(reports);
+    return this.#checksOf(reports.map((report, at) => this.#withHealClause(report, this.#polled[at])));
   }
 
   get #stuckPool(): StuckPool | null {
@@ -179,19 +211,20 @@ export class Probes {
   }
 
   /** A search chooses short faults on purpose, and tests the failover in other trials. */
-  #warnIfEndedByHeal(probe: BoundProbe, report: ProbeReport | undefined): void {
+  #withHealClause(report: ProbeReport, probe: BoundProbe | undefined): ProbeReport {
     const { run, faults, metExpectations, recoveriesMs, isFromSearch } = this.#context;
-    if (isFromSearch || report?.verdict.outcome !== 'passed' || !report.gaps?.length) return;
-    const warning = outageEndedByHeal(probe, report.gaps, {
+    if (isFromSearch || !probe || report.verdict.outcome !== 'passed' || !report.gaps?.length) return report;
+    const clause = outageEndedByHeal(probe, report.gaps, {
       records: faults.timeline.records,
       topology: topologyOf(run),
       now: run.observer.observation(),
       expectedMs: [
         ...recoveriesMs,
+        ...(this.#recoveries.get(probe.name)?.recoveriesMs ?? []),
         ...metExpectations.flatMap(({ subject, atMs }) => (subject === targetOf(probe.check) ? atMs : [])),
       ].sort((a, b) => a - b),
     });
-    if (warning !== null) this.#context.qualify(warning.code, warning.text, 0);
+    return { ...report, verdict: { ...report.verdict, detail: withClause(report.verdict.detail, [clause]) } };
   }
 
   /** Returns a check for each log probe. Shutdown began at `stopMs`. Silence proves nothing if the run ended early. */

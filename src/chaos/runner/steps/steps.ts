@@ -2,11 +2,12 @@
 
 import { invariant, unreachable } from '../../../base/assert.ts';
 import { deferred } from '../../../base/deferred.ts';
+import { listed } from '../../../base/english.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { ok, type Result } from '../../../base/result.ts';
 import { groupIn } from '../../../faults/model/target-resolver.ts';
 import { targetsOf } from '../../../faults/planning/plan.ts';
-import { isInjection, verbOf } from '../../../faults/table.ts';
+import { type FaultCommand, isInjection, verbOf } from '../../../faults/table.ts';
 import type { StateCaption } from '../../recording/format.ts';
 import type { CheckReport, Span, StepResult } from '../../result/result.ts';
 import { pastSnapshot } from '../../scenario/scenario.ts';
@@ -19,6 +20,7 @@ import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
 import { Rechecks } from '../expect/rechecks.ts';
 import { timingOf } from '../faults/check-timing.ts';
 import { CountedElections } from '../faults/counted-elections.ts';
+import { pendingHeal } from '../faults/heal-wait.ts';
 import { lateSuccess, type Success } from '../faults/under-fault.ts';
 import type { AroundSequence } from '../loads/load.ts';
 import type { ProgressListener } from '../request.ts';
@@ -160,13 +162,14 @@ export class StepRunner {
     while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
       await Promise.race([run.changed(1_000), ...this.#lasting]);
     }
+    const healable = () => run.faults.faults().flatMap(({ id }) => (this.#faults.unhealed.has(id) ? [] : id));
+    await this.#untilChecksRecover(healable());
     if (!this.#hasStopped) await this.#rechecks.beforeHeal();
     await this.close();
     if (stopped.aborted) return ok(undefined);
     const { promise: calledOff, resolve: stop } = deferred();
     stopped.addEventListener('abort', stop);
-    const others = run.faults.faults().flatMap(({ id }) => (this.#faults.unhealed.has(id) ? [] : id));
-    const ids = this.#faults.unhealed.size === 0 ? 'all' : others;
+    const ids = this.#faults.unhealed.size === 0 ? 'all' : healable();
     const healed = await Promise.race([
       ids.length === 0 ? ok(undefined) : run.faults.execute({ type: 'heal', ids }),
       calledOff,
@@ -177,6 +180,34 @@ export class StepRunner {
     // A fault that could not be healed would never end.
     if (healed !== undefined) await Promise.all(this.#lasting);
     return ok(undefined);
+  }
+
+  /** A sequence and a search time their faults themselves. */
+  async #untilChecksRecover(ids: readonly string[] | 'all'): Promise<void> {
+    const context = this.#context;
+    if (this.#hasStopped || this.#try !== null || context.isFromSearch || context.interrupted.aborted) return;
+    const heal = pendingHeal(context.faults.timeline.records, ids);
+    let open = heal === null ? [] : context.gapSources.flatMap((gapsBefore) => gapsBefore(heal));
+    const problemOf = () => {
+      open = open.filter((gap) => !gap.isOver());
+      return open.length === 0 || this.#hasStopped
+        ? null
+        : `keep the faults for ${listed(
+            open.map(({ name }) => name),
+            'and',
+          )}`;
+    };
+    const text = problemOf();
+    if (text === null) return;
+    this.#progress.begin(text, 0);
+    await context.until(Number.POSITIVE_INFINITY, problemOf);
+  }
+
+  /** Returns the faults that a command heals. The target of `resume` may be a role, so it stands for each pause. */
+  #healedBy(command: FaultCommand): readonly string[] | 'all' {
+    if (command.type === 'heal') return command.ids;
+    const pauses = this.#context.faults.timeline.active.filter(({ fault }) => fault.type === 'pause');
+    return command.type === 'resume' ? pauses.map(({ fault }) => fault.id) : [];
   }
 
   /** Completes the result of each step that has aimed a kill, when the kill's file call has come or is overdue. */
@@ -261,6 +292,8 @@ export class StepRunner {
   /** `dueMs` is the time of the step's `at`, which earlier steps may have overrun. */
   async #single(step: PlannedStep, task: Single, dueMs: number | null): Promise<void> {
     const startMs = this.#clock.monotonicMs();
+    if (task.type === 'fault' && !isInjection(task.command))
+      await this.#untilChecksRecover(this.#healedBy(task.command));
     this.#progress.begin(step.text, step.line);
     if (task.type === 'fault')
       await (isInjection(task.command) ? this.#rechecks.beforeFault() : this.#rechecks.beforeHeal());

@@ -50,7 +50,13 @@ it.each([
 function watch(text: string, cluster = new FakeCluster(), load = 'false') {
   const scenario = scenarioOf(`load: ${load}\n${text}`);
   const { run, clock } = cluster;
-  const context = { run, clock, faults: new FaultWatch(run.observer, clock), qualify() {}, stalls: new Stalls(clock) };
+  const context = {
+    run,
+    clock,
+    faults: new FaultWatch(run.observer, clock),
+    gapSources: [],
+    stalls: new Stalls(clock),
+  };
   const impact = new FaultImpact(scenario, context);
   const checks = new LeaderChecks(scenario.expect, context, impact);
   checks.start();

@@ -21,13 +21,17 @@ import { scenarioOf } from '../../phases/faults/shop.ts';
 import { SimulatedContext, type SimulatedRun } from '../../verdict/simulated-context.ts';
 import { FakeCluster, faultsOf, membersOf } from '../clusters/fake-cluster.ts';
 
-/** Resolves to the codes of a scenario that passes. The cluster has a new leader, and `check` succeeds, from `backMs` on. */
+/** Resolves to the codes of steps that pass, and to what is wrong with `leaderless`. The cluster has a new leader, and `check` succeeds, from `backMs` on. */
 async function codesOf(text: string, backMs: number): Promise<readonly string[]> {
   const scenario = scenarioOf(`load: false\n${text}`);
   const cluster = new FakeCluster();
   const { clock, run: observed } = cluster;
   const execute = async (command: FaultCommand) => {
-    cluster.inject(formatFault(command));
+    if (command.type === 'heal') {
+      cluster.heal();
+      cluster.set('a', { role: 'follower' });
+      if (clock.now() < backMs) cluster.elect('a');
+    } else cluster.inject(formatFault(command));
     if (command.forMs !== undefined) clock.after(command.forMs, () => cluster.heal());
     return ok({ text: '', faults: observed.faults.faults() });
   };
@@ -46,9 +50,12 @@ async function codesOf(text: string, backMs: number): Promise<readonly string[]>
 
   await clock.run(steps.carryOut(scheduleOf(scenario, 1, [])));
 
-  const outcomes = [...steps.results, ...leaderless.judge()].map(({ outcome }) => outcome);
-  expect(new Set(outcomes)).toEqual(new Set(['passed']));
-  return codes;
+  expect(new Set(steps.results.map(({ outcome }) => outcome))).toEqual(new Set(['passed']));
+  const ofLeaderless = leaderless.judge().flatMap(({ outcome, detail }) => {
+    if (outcome !== 'passed') return outcome;
+    return detail.includes('no failover was tested') ? 'untested' : [];
+  });
+  return [...codes, ...ofLeaderless];
 }
 
 describe('a scenario', () => {
@@ -75,8 +82,10 @@ describe('a scenario', () => {
   });
 
   it.each([
-    [kill, 2_100, ['gap-ended-by-heal']],
+    [kill, 2_100, ['untested']],
     [kill, 1_500, []],
+    ['{ fault: kill a }, { wait: 1s }, { fault: heal --all }', 3_000, []],
+    ['{ fault: kill a }, { wait: 1s }, { fault: heal --all }', 60_000, ['failed']],
     [`${kill}, { fault: kill b }`, 2_100, []],
   ])('with leaderless and [%s], whose gap ends after %i ms, gets %j', async (steps, backMs, codes) => {
     expect(await codesOf(`steps: [${steps}, { wait: 5s }]\nexpect: { leaderless: 6s }`, backMs)).toEqual(codes);
@@ -129,10 +138,10 @@ it.each([
   ['lasts as long as the fault', [0, 2_050, 2_100], 1],
   ['is a short pause around the heal', [0, 900, 1_800, 2_050], 0],
   ['ends under the fault', [0, 1_900, 2_010], 0],
-])('a write gap that %s, with writes at %j, gets %i warnings', (_, returns, count) => {
+])('a write gap that %s, with writes at %j, has tested no failover %i times', (_, returns, count) => {
   const warnings: unknown[] = [];
   const onGap = (fromMs: number, toMs: number) => {
-    const gap = { check: 'history', name: 'writeGap', fromMs, toMs } as const;
+    const gap = { check: 'history', fromMs, toMs } as const;
     warnings.push(
       gapEndedByHeal(
         gap,

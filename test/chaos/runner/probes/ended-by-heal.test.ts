@@ -28,20 +28,23 @@ it.each([
   ['a b c', 'kill a; kill worker', undefined, true],
   ['a b c', 'kill a; delay 5ms --link web=b', undefined, true],
   ['a', 'kill a', undefined, false],
-])('with the members %s, the faults "%s" and the needs %j, a warning is %s', (names, faults, needs, isWarned) => {
-  expect(warns(names, faults, [{ fromMs: 1_100, toMs: 4_200, lastGoodMs: 900 }], needs)).toBe(isWarned);
-});
+])(
+  'with the members %s, the faults "%s" and the needs %j, the line says that no failover was tested: %s',
+  (names, faults, needs, expected) => {
+    expect(isUntested(names, faults, [{ fromMs: 1_100, toMs: 4_200, lastGoodMs: 900 }], needs)).toBe(expected);
+  },
+);
 
 it.each([
   [[500, 5_500], true],
   [[500, 3_000, 5_500], false],
-])('with good responses only at %j ms, a warning for a fault from 1 s to 4 s is %s', (times, isWarned) => {
+])('with good responses only at %j ms, a fault from 1 s to 4 s has tested no failover: %s', (times, expected) => {
   const gaps = new ProbeGaps();
   for (const askedMs of times) gaps.add({ askedMs, answeredMs: askedMs + 5, result: { type: 'passed', body: '' } });
-  expect(warns('a b c', 'kill a', gaps.all)).toBe(isWarned);
+  expect(isUntested('a b c', 'kill a', gaps.all)).toBe(expected);
 });
 
-function warns(names: string, faults: string, gaps: readonly ProbeGap[], needs?: readonly string[]): boolean {
+function isUntested(names: string, faults: string, gaps: readonly ProbeGap[], needs?: readonly string[]): boolean {
   const members = membersOf('kv', names.split(' '), { mayBeRaft: false });
   const participants = [...members, liveProcess('web'), liveProcess('worker')];
   const cluster = new FakeCluster(names.split(' '));
@@ -53,11 +56,11 @@ function warns(names: string, faults: string, gaps: readonly ProbeGap[], needs?:
   }
 
   const probe = { name: 'page', check, limits, process: 'web', ports: [], ...(needs && { needs }) };
-  const warning = outageEndedByHeal(probe, gaps, {
+  const clause = outageEndedByHeal(probe, gaps, {
     records: timeline.records,
     topology: { participants, tasks: [], calls: [] },
     now: cluster.run.observer.observation(),
     expectedMs: [],
   });
-  return warning?.text.includes('{ wait: recovered }') ?? false;
+  return clause?.includes('no failover was tested') ?? false;
 }

@@ -106,47 +106,52 @@ const readme = '{ fault: kill a }, { wait: new-leader }';
 const stuck = { followsMs: null };
 const following = { followsMs: 1_000 };
 
-describe('a probe whose outage has ended only with a heal', () => {
+const untested = 'no failover was tested';
+
+describe('the heal of a fault without for', () => {
   it.each<[string, string, Stack]>([
     ['after the last step', readme, stuck],
     ['in a step', `${readme}, { fault: heal --all }, { wait: 3s }`, stuck],
-    ['of a timed fault', '{ fault: kill a, for: 3s }', stuck],
-    ['that came before the first failed request', '{ fault: kill a }, { fault: heal --all }', stuck],
-    ['that released a waiting request', readme, { ...stuck, hangs: true }],
-    ['that came before the application had followed', readme, following],
-    ['although a quorum was left', readme, { ...stuck, members: ['a', 'b', 'c'], traits: { mayBeRaft: true } }],
-  ])('%s gets a warning', async (_, steps, stack) => {
-    expect(await run(`steps: [${steps}]`, stack)).toMatchObject({ outcome: 'passed', codes: ['gap-ended-by-heal'] });
+    ['before the first failed request', '{ fault: kill a }, { fault: heal --all }', stuck],
+    ['that would release a waiting request', readme, { ...stuck, hangs: true }],
+    ['although a quorum is left', readme, { ...stuck, members: ['a', 'b', 'c'], traits: { mayBeRaft: true } }],
+  ])('%s does not save an application that never fails over', async (_, steps, stack) => {
+    const { outcome, faultMs } = await run(`steps: [${steps}]`, stack);
+    expect(outcome).toBe('failed');
+    expect(faultMs).toBeLessThan(9_000);
+  });
+
+  it('gives a fair scenario its limit from the failover on', async () => {
+    const steps = 'fair: true\nsteps: [{ fault: kill a }]';
+    expect(await run(steps, { promotesMs: 7_000, followsMs: 7_000 })).toMatchObject({ outcome: 'passed' });
+    expect(await run(steps, { promotesMs: 7_000, followsMs: null })).toMatchObject({ outcome: 'failed' });
   });
 
   it.each<[string, string, Stack]>([
+    ['the application follows later', readme, following],
     ['the probe was back under the fault', `${readme}, { wait: recovered }`, following],
-    [
-      'an expect got its response under the fault',
-      `${readme}, { wait: 1ms, expect: { exec: page, interval: 10ms } }, { wait: 1ms }`,
-      following,
-    ],
-    ['a synchronous primary has lost its standby', '{ fault: kill b, for: 3s }', { ...stuck, needed: 2 }],
-    ['all members were down', '{ fault: kill a }, { fault: kill b }, { wait: 3s }', { ...stuck, promotesMs: null }],
+    ['a synchronous primary has lost its standby', '{ fault: kill b }, { wait: 3s }', { ...stuck, needed: 2 }],
+    ['all members are down', '{ fault: kill a }, { fault: kill b }, { wait: 3s }', { ...stuck, promotesMs: null }],
     ['the cluster needs its majority', readme, { ...stuck, traits: { needsMajority: true } }],
-  ])('gets no warning if %s', async (_, steps, stack) => {
-    expect(await run(`steps: [${steps}]`, stack)).toMatchObject({ outcome: 'passed', codes: [] });
-  });
-
-  it.each([
-    ['a trial', '# A trial of clusterctl chaos explore.', []],
-    ['a finding of 0.10.0', '# page is down.\n# Run it again: clusterctl chaos run found/page-1.yaml', []],
-    ['a fair scenario of the user', '# Run it in CI.', ['gap-ended-by-heal']],
-  ])('in %s gets %j', async (_, heading, ...codes) => {
-    const { codes: seen } = await run(`${heading}\nfair: true\nsteps: [{ fault: kill a, for: 3s }]`, stuck);
-    expect([seen]).toEqual(codes);
-  });
-
-  it('fails with the step that the warning advises', async () => {
-    const advised = await run(`steps: [${readme}, { wait: recovered }]`, stuck);
-    expect(advised).toMatchObject({ outcome: 'failed', steps: ['passed', 'passed', 'failed'] });
+  ])('comes soon, and the probe passes, if %s', async (_, steps, stack) => {
+    const { outcome, codes, detail, faultMs } = await run(`steps: [${steps}]`, stack);
+    expect([outcome, codes]).toEqual(['passed', []]);
+    expect(detail).not.toContain(untested);
+    expect(faultMs).toBeLessThan(5_000);
   });
 });
+
+it.each([
+  ['a trial', '# A trial of clusterctl chaos explore.', false],
+  ['a finding', '# page is down.\n# Run it again: clusterctl chaos run found/page-1.yaml', false],
+  ['a scenario of the user', '# Run it in CI.', true],
+])(
+  'in %s, a probe passes after a timed fault, and only the user is told of the untested failover',
+  async (_, heading, says) => {
+    const { outcome, codes, detail } = await run(`${heading}\nfair: true\nsteps: [{ fault: kill a, for: 3s }]`, stuck);
+    expect([outcome, codes, detail?.includes(untested)]).toEqual(['passed', [], says]);
+  },
+);
 
 describe('in a fair scenario, a cluster that is no Raft and has lost its majority', () => {
   const held = (kills: string) => `fair: true\nsteps: [${kills}, { wait: 20s }]`;
@@ -222,11 +227,12 @@ it('ends the wait for a recovery under a fault soon after the probe has missed i
 });
 
 it.each([3_000, 3_100, 3_200, 3_300])(
-  'gives no warning if the first good response, after %d ms, has ended the wait for a recovery just before the heal',
+  'has tested the failover if the first good response, after %d ms, comes just before the heal',
   async (followsMs) => {
-    expect(await run(`steps: [${readme}, { wait: recovered }]`, { followsMs })).toMatchObject({
-      outcome: 'passed',
-      codes: [],
-    });
+    for (const steps of [readme, `${readme}, { wait: recovered }`])
+      expect(await run(`steps: [${steps}]`, { followsMs })).toMatchObject({
+        outcome: 'passed',
+        detail: expect.not.stringContaining(untested),
+      });
   },
 );

@@ -72,7 +72,7 @@ async function afterAlarm(healAll: () => Promise<Result<FaultReply, string>>): P
     untilBaseline: async () => {},
     run,
     interrupted: never,
-    faults: { healed: () => isHealed },
+    faults: { healed: () => isHealed, timeline: { records: [] } },
   } as unknown as StepContext;
   const steps = new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} });
   await steps.carryOut([alarm]);
@@ -147,6 +147,7 @@ describe('a fault whose target is chosen at run time', () => {
       interrupted: never,
       clock: historyClock,
       untilBaseline: async () => {},
+      faults: { timeline: { records: [], active: [] } },
       untilRoles: async () => {
         done.push('leader');
         return ok(undefined);
