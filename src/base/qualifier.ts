@@ -15,11 +15,11 @@ interface Row {
   readonly isOfSteps?: true;
   /** The released field `warnings` of a result has this hint. */
   readonly isInWarnings?: true;
-  /** The warning says that the test reaches development, or changes data that is not the test's own: see `endsTest`. */
+  /** The blocker says that the test would reach development, or change data that is not the test's own: see `endsTest`. */
   readonly isHarmful?: true;
   /** `stack` in `acceptWarnings` accepts this warning. Its causes are fixed: a new cause needs a code without this flag. */
   readonly isOfStack?: true;
-  /** A command that is no test, such as `start`, prints this hint as a warning. */
+  /** A command that is no test, such as `start`, prints this item as a warning. */
   readonly isWarningOutsideTests?: true;
   /** For the manual, like `remedy`: Markdown, with links relative to docs/reference. */
   readonly meaning: string;
@@ -58,62 +58,79 @@ const table = {
     meaning: 'a check has failed outside the trials',
     remedy: 'read its evidence; if two copies of the stack disturb each other, pass `--jobs 1`',
   },
-
   'changes-data': {
-    level: 'warning',
-    isOfStack: true,
+    level: 'blocker',
     isHarmful: true,
     meaning:
-      'the test changes a `data` folder, or existing data of etcd, outside its state folder ([isolation](isolation.md#data-at-rest))',
+      'the test would change a database, a `data` folder or data of etcd that was there before it ([isolation](isolation.md#data-at-rest))',
     remedy: 'keep the data below `$CLUSTERCTL_STATE_DIR`, or set `shareData`',
   },
   'unseen-data': {
-    level: 'warning',
-    isOfStack: true,
+    level: 'blocker',
     isHarmful: true,
     meaning: 'the data folder of a member cannot be seen, so the test may share it with development',
     remedy: 'set `shareData` if tests may change that data',
   },
-  'bypassed-cluster': {
-    level: 'warning',
-    isOfStack: true,
-    isHarmful: true,
-    meaning: 'an env file sets `CLUSTERCTL_ENDPOINTS` to an address outside the test',
-    remedy: 'remove the variable there, or move it into the `env` of an entry',
-  },
   'stray-etcdctl': {
-    level: 'warning',
-    isOfStack: true,
+    level: 'blocker',
     isHarmful: true,
-    meaning: "a plain etcdctl does not reach the test's etcd, and may reach that of development",
+    meaning: "a plain etcdctl does not reach the test's etcd, but another server on port 2379",
     remedy: 'give the entry `etcd: { endpoint }`, or set `TMPDIR` to a folder from which programs may run',
   },
-  'port-in-use': {
-    level: 'warning',
-    isOfStack: true,
+  'default-endpoint': {
+    level: 'blocker',
     isHarmful: true,
+    isWarningOutsideTests: true,
+    meaning: 'the test has no member, so etcdctl would use its default address',
+    remedy: 'add a member, or give etcdctl `--endpoints`',
+  },
+  'port-in-use': {
+    level: 'blocker',
+    isHarmful: true,
+    isWarningOutsideTests: true,
     meaning: "another server listens on the `PORT` of a process, and would get the test's requests",
     remedy: 'stop that server, or drop `--base-port`',
   },
   'other-run': {
-    level: 'warning',
-    isOfStack: true,
+    level: 'blocker',
     isHarmful: true,
-    meaning: "another run has the same state folder, so the test shares that run's data, and may send it commands",
-    remedy: 'stop that run, or drop `--state-dir`',
+    isWarningOutsideTests: true,
+    meaning: "another run has the same state folder, so the test would share that run's data, and may send it commands",
+    remedy: 'stop that run, or choose another state folder',
   },
   'other-host': {
-    level: 'warning',
+    level: 'blocker',
     isHarmful: true,
-    meaning: 'the actions of a search reach [another machine](explore.md#other-machines), and nobody could be asked',
+    meaning: 'the test would reach [another machine](explore.md#other-machines)',
     remedy: 'list the host in `testHosts`',
   },
-  'trials-change-data': {
-    level: 'warning',
+  'undeclared-server': {
+    level: 'blocker',
     isHarmful: true,
-    meaning: 'the trials of a search change [files or volumes](explore.md#your-data) outside the state folder',
-    remedy: 'keep data in `$CLUSTERCTL_STATE_DIR`, or list what is not data in `explore.notData`',
+    meaning: 'a search has seen a call to a server on this machine that is neither in the run nor declared',
+    remedy: 'declare it as a [service](services.md), or list its address in `explore.except` or `explore.notData`',
   },
+  'trials-change-data': {
+    level: 'blocker',
+    isHarmful: true,
+    meaning:
+      'the trials of a search would change [database files or volumes](explore.md#your-data) outside the state folder',
+    remedy: 'keep data in `$CLUSTERCTL_STATE_DIR`, set `shareData`, or list what is not data in `explore.notData`',
+  },
+  'taken-over': {
+    level: 'blocker',
+    isHarmful: true,
+    meaning: 'the test would kill, replace or stop a container that was running before it',
+    remedy: 'give the test a container of its own, or set `shareData` for the entry',
+  },
+  'reaches-development': {
+    level: 'blocker',
+    isHarmful: true,
+    meaning:
+      "a process of the test calls a server of `clusterctl start`, or has the address of such a copy of a fault's target ([isolation](isolation.md#addresses))",
+    remedy: 'take the port from `$CLUSTERCTL_PORT_NAME`, or declare the server as a service',
+  },
+
   'ignored-file': {
     level: 'warning',
     isOfStack: true,
@@ -159,7 +176,7 @@ const table = {
   'not-saved': {
     level: 'warning',
     isOfStack: true,
-    meaning: "the log history, or the record of etcd's folders, cannot be written",
+    meaning: 'the log history, or the record of who has written data, cannot be written',
     remedy: 'make the folder in the message writable, or pass `--history=false`',
   },
   'no-control': {
@@ -241,12 +258,6 @@ const table = {
     meaning: 'the responses of a [workload](workloads.md) may be misread',
     remedy: 'set `done`, `empty` or `failed` for the operation',
   },
-  'default-endpoint': {
-    level: 'warning',
-    isHarmful: true,
-    meaning: 'the test has no member, so etcdctl uses its default address',
-    remedy: 'add a member, or give etcdctl `--endpoints`',
-  },
   'silent-process': {
     level: 'warning',
     meaning: 'a process of `awaitCalls` has neither made nor received a call',
@@ -261,19 +272,6 @@ const table = {
     level: 'warning',
     meaning: 'a fault misses some of its traffic, or one of its variables does not reach the process',
     remedy: 'see [what a fault misses](links.md#what-a-fault-misses), or pass the variable on',
-  },
-  'taken-over': {
-    level: 'warning',
-    isHarmful: true,
-    meaning: 'the test may kill, replace or stop a container that was running before it',
-    remedy: 'give the test a container of its own, or declare the server as a service',
-  },
-  'reaches-development': {
-    level: 'warning',
-    isHarmful: true,
-    meaning:
-      'a process of the test calls, or may call, a server of `clusterctl start` ([isolation](isolation.md#addresses))',
-    remedy: 'take the port from `$CLUSTERCTL_PORT_NAME`, or declare the server as a service',
   },
   crash: {
     level: 'warning',
@@ -395,7 +393,7 @@ const table = {
   },
   'replaced-endpoints': {
     level: 'hint',
-    meaning: "the test's endpoints have replaced an inherited `ETCDCTL_ENDPOINTS`",
+    meaning: "the test's endpoints have replaced an inherited `ETCDCTL_ENDPOINTS` or `CLUSTERCTL_ENDPOINTS`",
     remedy: 'to reach the other etcd on purpose, pass `--endpoints`',
   },
   untested: {
@@ -408,10 +406,15 @@ const table = {
     meaning: 'what a search has left out or cannot decide',
     remedy: 'follow the message, if it matters',
   },
-  'stack-accepts-harm': {
+  'unknown-development': {
     level: 'hint',
-    meaning: '`stack` has accepted a warning that the test reaches development or changes data',
-    remedy: 'replace `stack` by the codes that you mean to accept',
+    meaning: 'a `start` of the project does not respond, so the test cannot notice calls to its servers',
+    remedy: 'resume or stop that run',
+  },
+  'changed-files': {
+    level: 'hint',
+    meaning: 'the trials of a search change [files or containers](explore.md#your-data) outside the state folder',
+    remedy: 'keep them in `$CLUSTERCTL_STATE_DIR`, or list them in `explore.notData`',
   },
   'ignored-flag': {
     level: 'hint',
@@ -492,8 +495,11 @@ export type QualifierCode = keyof typeof table;
 
 export const qualifierCodes = Object.keys(table) as readonly QualifierCode[]; // Object.keys() widens the codes to strings
 
+/** Earlier releases had these codes, so files may still accept them. No item has them. */
+export const retiredCodes = ['bypassed-cluster', 'stack-accepts-harm'] as const;
+
 /** What a user may accept. No item has the code `stack`: that code stands for all rows with `isOfStack`. */
-export type AcceptedCode = QualifierCode | 'stack';
+export type AcceptedCode = QualifierCode | 'stack' | (typeof retiredCodes)[number];
 
 export interface Qualifier {
   readonly level: QualifierLevel;
@@ -544,11 +550,17 @@ export function isQualifierCode(word: string): word is QualifierCode {
   return Object.hasOwn(table, word);
 }
 
-/** Parses a code that the user accepts. A hint is allowed, so that a later release may lower a warning to a hint. */
+/**
+ * Parses a code that the user accepts. A hint is allowed, so that a later release may lower a warning to a hint. So is a
+ * harmful code, without effect: a file that names the code still runs as long as the cause is absent.
+ */
 export function parseAcceptedCode(word: string): Result<AcceptedCode, string> {
-  if (word === 'stack') return ok(word);
-  if (isQualifierCode(word))
-    return table[word].level === 'blocker' ? err(`${word} is a blocker, which cannot be accepted`) : ok(word);
+  const other = [...retiredCodes, 'stack' as const].find((code) => code === word);
+  if (other !== undefined) return ok(other);
+  if (isQualifierCode(word)) {
+    const { level, isHarmful } = rowOf(word);
+    return level === 'blocker' && !isHarmful ? err(`${word} is a blocker, which cannot be accepted`) : ok(word);
+  }
 
   const known = qualifierCodes.filter((code) => table[code].level === 'warning');
   const near = suggest(word, known);
@@ -564,20 +576,12 @@ export function mergedPolicy(ofFile: WarningPolicy, ofFlags: Partial<WarningPoli
   };
 }
 
-/** Returns each different item once, marks the accepted warnings, and adds the hints of `stackHints`. */
+/** Returns each different item once, and marks the accepted warnings. */
 export function underPolicy(items: readonly Qualifier[], policy: WarningPolicy): readonly Qualifier[] {
-  const all = items.flatMap((item) => [item, ...stackHints(item, policy)]);
-  const distinct = new Map(all.map((item) => [JSON.stringify([item.code, item.place, item.text]), item]));
+  const distinct = new Map(items.map((item) => [JSON.stringify([item.code, item.place, item.text]), item]));
   return [...distinct.values()].map((item) =>
     item.level === 'warning' && accepts(policy, item.code) ? { ...item, isAccepted: true } : item,
   );
-}
-
-/** Returns a hint if only `stack` accepts this harmful warning: the user may have meant a harmless warning. */
-export function stackHints({ code }: Qualifier, policy: WarningPolicy): readonly Hint[] {
-  if (!rowOf(code).isHarmful || !accepts(policy, code) || policy.acceptWarnings.includes(code)) return [];
-  const text = `stack also accepts ${code}, a warning that the test may reach development or change its data: replace stack by the codes that you mean to accept`;
-  return [qualifier('stack-accepts-harm', text)];
 }
 
 function accepts({ acceptWarnings }: WarningPolicy, code: QualifierCode): boolean {
@@ -589,15 +593,15 @@ export function preventsPass({ level, code }: Pick<Qualifier, 'level' | 'code'>,
   return level === 'blocker';
 }
 
-/** Whether `test` and `chaos` end at once. The test could not pass any more, and going on would only do harm. */
-export function endsTest(item: Qualifier, policy: WarningPolicy): boolean {
-  return rowOf(item.code).isHarmful === true && preventsPass(item, policy);
+/** Whether the item refuses a test at once, whatever its policy says: going on would only do harm. */
+export function endsTest({ code }: Pick<Qualifier, 'code'>): boolean {
+  return rowOf(code).isHarmful === true;
 }
 
-/** Says why a test has ended at these warnings. */
+/** Says why a test has ended at these items. */
 export function endedText(items: readonly Qualifier[]): string {
   const codes = [...new Set(items.map(({ code }) => code))].join(', ');
-  return `failOnWarnings ends the test early, to protect development and its data: remove the cause of ${codes}, or accept the code`;
+  return `the test is refused, to protect development and its data: remove the cause of ${codes}, which cannot be accepted as a warning`;
 }
 
 /** Returns the line of a report, such as `warning: s.yaml:3: text [no-effect]`. */

@@ -24,6 +24,8 @@ export interface ReportedTopology extends Topology {
   readonly openFiles?: readonly OpenFile[];
   /** Present if no step is a fault, and a container holds data that outlives the run. */
   readonly containerData?: readonly ContainerData[];
+  /** The processes with `shareData`. Only a run without faults has this field. */
+  readonly sharingData?: readonly string[];
   readonly processes: readonly {
     readonly name: string;
     readonly group: string;
@@ -48,6 +50,8 @@ export interface ContainerData {
   readonly name: string;
   /** Present if a second run would be refused while this run has the volume or folder. */
   readonly isExclusive?: true;
+  /** Present on a container that keeps data in volumes of its own. */
+  readonly hasVolumes?: true;
 }
 
 export function peersIn({ participants }: Topology, group: string): readonly Participant[] {

@@ -4,7 +4,8 @@ import type { FolderCluster } from '../base/launch/handover.ts';
 import { qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
 import { clientCertificates } from '../run/certificates.ts';
-import { defaultAddressWarning } from '../run/sharing/rules.ts';
+import { sharesAllData } from '../run/sharing/consent.ts';
+import { defaultAddressRefusal } from '../run/sharing/rules.ts';
 import { runVariable } from '../run/variables.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { ProcessStatus } from '../supervisor/control/protocol.ts';
@@ -44,8 +45,10 @@ export async function findFolderCluster(): Promise<FolderCluster | null> {
     complain('several runs were started from this folder: give --endpoints, as clusterctl endpoints prints them');
     process.exit(exitCode.failed);
   }
-  if (process.env[runVariable] && (await warnTest(qualifier('default-endpoint', defaultAddressWarning))) === 'ended')
-    process.exit(exitCode.undecided);
+  if (process.env[runVariable] && !sharesAllData()) {
+    await warnTest(qualifier('default-endpoint', defaultAddressRefusal));
+    process.exit(exitCode.failed);
+  }
   return null;
 }
 

@@ -128,7 +128,6 @@ export async function runHere({ options, flags, task, report, screenFor }: RunHe
     if (task === null && startedNothing(result)) complain('no process could be started');
     if (result.failure !== null) complain(`${result.failure.name} ${describeExit(result.failure.exit)}`);
     await Promise.race([screen.flush(flushTimeoutMs), givenUp]);
-    if (run.isEndedByWarning) return taskCode ?? exitCode.undecided;
     if (run.refusal !== null || run.remote?.faults.unhealed.length) return exitCode.failed;
     return taskCode ?? exitCodeOf(result, flags['exit-code']);
   } finally {

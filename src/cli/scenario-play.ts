@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errnoCode } from '../base/go/errno.ts';
 import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
-import { lenientPolicy, mergedPolicy, qualifier, stackHints, type WarningPolicy } from '../base/qualifier.ts';
+import { lenientPolicy, mergedPolicy, qualifier, type WarningPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
@@ -81,7 +81,6 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     hasWarnedOfEnd ||= isQualifier(notice) && interrupted.aborted;
     reasons.push(noticeText(notice));
     show(notice);
-    if (isQualifier(notice)) stackHints(notice, policy).forEach(show);
   };
   try {
     folder = keptIn ?? mkdtempSync(join(tmpdir(), 'clusterctl-chaos-'));
@@ -101,7 +100,6 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       failsFast,
       lingerMs,
       discardsData,
-      policy,
       program,
       interrupted,
       redactor,

@@ -82,23 +82,23 @@ export class TestTask implements RunTask {
     run.ending.addEventListener('abort', () => {
       this.#beforeShutdown = recorder.text(summaryForm);
     });
-    await run.watchDevelopment('warn', process.env);
+    await run.watchDevelopment('test', process.env);
   }
 
   async begin(run: Run): Promise<number> {
     const judgeTest = this.#warnings.watch(run);
     const ready = await this.#becomeReady(run);
-    if (ready.ok) await run.calls.look();
+    if (ready.ok) await run.lookForHarm();
     const mayRun = ready.ok && !run.ending.aborted && run.refusal === null;
     const code = mayRun ? await this.#runCommand(run) : ready.ok ? exitCode.failed : ready.error;
-    if (mayRun) await run.calls.look();
+    if (mayRun) await run.lookForHarm();
     if (mayRun && !this.#isAbandoned) await judgeTest();
     const hasFailed = code !== exitCode.ok || this.#warnings.preventPass;
     if (this.#needsSummary(run, mayRun ? hasFailed : !ready.ok)) await this.#summarize(run);
     this.#recorder?.close();
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.
     if (this.#interruptedBy !== null) return signalCode(this.#interruptedBy);
-    return run.isEndedByWarning && !this.#hasFailed ? exitCode.undecided : code;
+    return code;
   }
 
   async #becomeReady(run: Run): Promise<Result<void, number>> {

@@ -1,7 +1,7 @@
 /** Prints the warnings of `clusterctl test`, which shows no output of its processes, and applies `--fail-on-warnings`. */
 
 import { isQualifier, noticeText } from '../base/notice.ts';
-import { preventsPass, type Qualifier, stackHints, type WarningPolicy } from '../base/qualifier.ts';
+import { preventsPass, type Qualifier, type WarningPolicy } from '../base/qualifier.ts';
 import { historyClock } from '../chaos/clock.ts';
 import { isWaitState } from '../chaos/runner/faults/check-timing.ts';
 import { TestJudge } from '../chaos/runner/test-judge.ts';
@@ -20,9 +20,7 @@ export class TestWarnings {
 
   readonly report: Report = (notice) => {
     complain(noticeText(notice));
-    if (!isQualifier(notice)) return;
-    if (!this.#qualifiers.some(({ code }) => code === notice.code)) stackHints(notice, this.#policy).forEach(complain);
-    this.#qualifiers.push(notice);
+    if (isQualifier(notice)) this.#qualifiers.push(notice);
   };
 
   /** Watches the run until it ends. The returned function reports on the test, once the test's command has exited. */
@@ -54,16 +52,13 @@ export class TestWarnings {
    * Returns the exit code of a run that has ended with `code`. A failure keeps its own exit code, which may be 3 as
    * well.
    */
-  exitCodeOf(code: number, hasCommandFailed = false): number {
-    const isEndedEarly = code === exitCode.undecided && !hasCommandFailed;
-    if ((code !== exitCode.ok && !isEndedEarly) || !this.preventPass) return code;
+  exitCodeOf(code: number): number {
+    if (code !== exitCode.ok || !this.preventPass) return code;
 
     const codes = [...new Set(this.#preventing.map((item) => item.code))].join(',');
     const isBlocked = this.#preventing.some(({ level }) => level === 'blocker');
     const advice = isBlocked ? 'remove the cause' : `remove the cause, or pass --accept-warnings ${codes}`;
-    complain(
-      `${isEndedEarly ? '' : 'the command has passed, but '}the test is inconclusive because of ${codes}: ${advice}`,
-    );
+    complain(`the command has passed, but the test is inconclusive because of ${codes}: ${advice}`);
     return exitCode.undecided;
   }
 

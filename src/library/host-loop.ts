@@ -120,7 +120,7 @@ async function host(request: ClusterRequest, inProcess: StartInProcess | null): 
       stopQueries();
       summary.close();
       // A program that is blocked reads no message, and must not delay the end of the processes.
-      const sent = answer({ type: 'summary', text: summary.text() });
+      const sent = answer({ type: 'summary', text: summary.text(), isRefused: run.refusal !== null });
       await closeQuickly(run, isRealEtcd);
       for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.off(signal, stop);
       await sent;
@@ -135,6 +135,7 @@ function serveQueries(run: Run, summary: SummaryRecorder, ofRun: Qualifier[]): (
   const replyTo = async (query: HostQuery): Promise<HostReply> => {
     if (query.type === 'summary') return { type: 'summary', text: summary.text() };
     if (query.type === 'gaps') return { type: 'gaps', id: query.id, verdict: judge.judgeGaps(query.load) };
+    if (query.event.type === 'ended') await run.lookForHarm();
     const found = await judge.judge(query.event);
     return { type: 'judged', id: query.id, qualifiers: [...ofRun.splice(0), ...found] };
   };
@@ -210,12 +211,12 @@ async function becomeReady(
     report(notRestorable(snapshot ?? '', restored.error.text));
     return err('bad-snapshot');
   }
-  await run.watchDevelopment('warn', null);
+  await run.watchDevelopment('test', null);
   await run.start();
   const ready = await untilReady(run, readyWithinMs);
-  await run.calls.look();
+  await run.lookForHarm();
   if (!ready.ok) report(`${ready.error.reason}\n${ready.error.words}`);
-  else if (run.hasControl) return ok(await readyMessage(run, stateDir));
+  else if (run.hasControl && run.refusal === null) return ok(await readyMessage(run, stateDir));
   return err('not-ready');
 }
 

@@ -48,6 +48,8 @@ function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]
 export class HostProcess {
   /** Its program, and the folder and the environment in which it was started, as text. */
   readonly kind: string;
+  /** Whether its last cluster has ended to protect development or its data. `output` then says why. */
+  isRefused = false;
   readonly #child: ChildProcess;
   /** Resolves when the process has ended and all its output has been read. */
   readonly #exited: Promise<void>;
@@ -115,6 +117,7 @@ export class HostProcess {
     clearTimeout(this.#leaving ?? undefined);
     this.#output = '';
     this.#summary = '';
+    this.isRefused = false;
     this.#hold(true);
     const reply = await this.#ask({ type: 'start', ...cluster });
     if (reply?.type === 'failed') await this.#exited;
@@ -159,8 +162,9 @@ export class HostProcess {
   async close(): Promise<string> {
     this.#hold(true);
     const reply = await this.#ask({ type: 'close' });
+    if (reply?.type === 'failed') await this.#exited;
     this.#hold(false);
-    if (reply === null) return this.#summary;
+    if (reply === null || reply.type === 'failed') return this.#summary;
     this.#hasServed = true;
     idle.push(this);
     this.#leaving = setTimeout(() => this.#leave(), idleMs).unref();
@@ -192,7 +196,10 @@ export class HostProcess {
   }
 
   #onReply(reply: HostReply | null): void {
-    if (reply?.type === 'summary') this.#summary = reply.text;
+    if (reply?.type === 'summary') {
+      this.#summary = reply.text;
+      this.isRefused ||= reply.isRefused === true;
+    }
     for (const onReply of [...this.#waiting]) onReply(reply);
   }
 

@@ -61,8 +61,8 @@ export type HostReply =
   | { readonly type: 'reset'; readonly problem: ResetProblem | null; readonly members: readonly Member[] }
   | { readonly type: 'judged'; readonly id: number; readonly qualifiers: readonly Qualifier[] }
   | { readonly type: 'gaps'; readonly id: number; readonly verdict: GapVerdict }
-  /** Also sent without a query, when a cluster ends. */
-  | { readonly type: 'summary'; readonly text: string }
+  /** Also sent without a query, when a cluster ends. `isRefused`: the cluster has ended to protect development or its data. */
+  | { readonly type: 'summary'; readonly text: string; readonly isRefused?: boolean }
   /** Nothing of the cluster is left. */
   | { readonly type: 'closed' };
 

@@ -450,8 +450,9 @@ export class RunningCluster implements Cluster {
     await this.#judgeEnd();
     await load?.close();
     this.#load = null;
-    await this.#supervisor.close();
+    const refusal = await this.#supervisor.close();
     await this.#endTest();
+    if (refusal !== null) throw new ClusterError('inconclusive', refusal);
   }
 
   /** The error has the summary, because a runner's hook for failures has already seen the test pass. */

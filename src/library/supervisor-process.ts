@@ -80,10 +80,12 @@ export class SupervisorProcess {
     return text === '' && !this.#host.isThere ? this.#ended().message : text;
   }
 
-  /** Ends the run, and resolves when nothing of it is left. */
-  async close(): Promise<void> {
+  /** Ends the run, and resolves when nothing of it is left. The first call resolves to the reason if the test was refused. */
+  async close(): Promise<string | null> {
+    const isFirst = this.#closing === null;
     this.#closing ??= this.#host.close();
     await this.#closing;
+    return isFirst && this.#host.isRefused ? this.#host.output : null;
   }
 
   #ended(): ClusterError {

@@ -5,6 +5,8 @@
 import {
   type AcceptedCode,
   atPlace,
+  endedText,
+  endsTest,
   parseAcceptedCode,
   preventsPass,
   type Qualifier,
@@ -12,7 +14,6 @@ import {
   qualifier,
   qualifierLine,
   qualifiersOf,
-  stackHints,
   underPolicy,
   type WarningPolicy,
 } from '../base/qualifier.ts';
@@ -104,7 +105,6 @@ export class Warnings {
   /** Accepts these codes for all of the current test, also for the test's earlier warnings. */
   accept(codes: readonly AcceptedCode[]): void {
     this.#accepted = [...this.#accepted, ...codes];
-    this.add(this.#pending.flatMap((item) => stackHints(item, this.#currentPolicy)));
   }
 
   /** Whether a warning with this code would fail the current test. */
@@ -118,7 +118,11 @@ export class Warnings {
     this.#pending = [];
     process.off('exit', this.#onExit);
     if (preventing.length === 0) return null;
-    const advice = 'failOnWarnings is set: remove the cause, or pass the code in brackets to acceptWarnings';
+    const harmful = preventing.filter(endsTest);
+    const advice =
+      harmful.length > 0
+        ? endedText(harmful)
+        : 'failOnWarnings is set: remove the cause, or pass the code in brackets to acceptWarnings';
     return new ClusterError('inconclusive', [...preventing.map(qualifierLine), advice].join('\n'));
   }
 

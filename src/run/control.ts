@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import type { Activity } from '../base/activity.ts';
-import { isQualifierCode, type Qualifier, qualifier, qualifiersOf, rowOf } from '../base/qualifier.ts';
+import { endsTest, isQualifierCode, type Qualifier, qualifier, qualifiersOf, rowOf } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -163,7 +163,8 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   };
   const addWarning = (code: string, text: string): ControlReply => {
     if (!run.options.isIsolated) return err('only a test has a list of warnings');
-    if (!isQualifierCode(code) || rowOf(code).level !== 'warning') return err(`${code} is not the code of a warning`);
+    if (!isQualifierCode(code) || (rowOf(code).level !== 'warning' && !endsTest({ code })))
+      return err(`${code} is not the code of a warning`);
     run.reportOnce(qualifier(code, text));
     return run.refusal == null ? { ok: true, status: status() } : { ok: false, error: run.refusal, code: 'test-ended' };
   };

@@ -1,19 +1,19 @@
-/** Passes on all notices of a run, and notices the warnings that end a test before the test does more harm. */
+/** Passes on all notices of a run, and notices the blockers that end a test before the test does more harm. */
 import { isQualifier } from '../base/notice.ts';
-import { endedText, endsTest, lenientPolicy, type Qualifier } from '../base/qualifier.ts';
+import { endedText, endsTest, type Qualifier } from '../base/qualifier.ts';
 import type { RunOptions } from './options.ts';
 import type { Report } from './report.ts';
 
 export class HarmGuard {
-  /** Gets the reason at each such warning, before `report` returns. */
+  /** Gets the reason at each such blocker, before `report` returns. */
   onHarm: (reason: string) => void = () => {};
   readonly report: Report;
   readonly #harmful: Qualifier[] = [];
 
-  constructor({ warningPolicy = lenientPolicy }: RunOptions, report: Report) {
+  constructor({ isIsolated }: RunOptions, report: Report) {
     this.report = (notice) => {
       report(notice);
-      if (!isQualifier(notice) || !endsTest(notice, warningPolicy)) return;
+      if (!isIsolated || !isQualifier(notice) || !endsTest(notice)) return;
       this.#harmful.push(notice);
       this.onHarm(endedText(this.#harmful));
     };

@@ -29,7 +29,7 @@ export async function withHeadlessRun<T>(
     if (!plan.ok) return plan;
     const style = { colour: false, contained: false, timestamps: true };
     const opened = await openRun(plan.value, { ...reader, output: noOutput(), style });
-    if (!opened.ok) return err(opened.error === 'usage' ? 'usage' : 'failed');
+    if (!opened.ok) return opened;
     run = opened.value;
     const result = await use(run, isolated);
     return run.refusal === null ? ok(result) : err('failed');

@@ -17,8 +17,8 @@ import { openResources } from './resources.ts';
 import { Run, type RunHost } from './run.ts';
 import { sharedStateWarnings } from './sharing/development.ts';
 
-/** Gets everything ready for the processes of the plan, and starts none. `undecided`: a harmful warning has ended the test. */
-export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run, Refusal | 'undecided'>> {
+/** Gets everything ready for the processes of the plan, and starts none. */
+export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run, Refusal>> {
   const guard = new HarmGuard(plan.options, host.report);
   const { report } = guard;
   const failed = (message: string): Result<never, Refusal> => {
@@ -56,10 +56,7 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
     );
     reportAll([...unusedPathWarnings(plan.fileVariables, ownFiles), ...warningsOf(prepared.value), ...taken], report);
     if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
-    if (guard.reason !== null) {
-      report(guard.reason);
-      return err('undecided');
-    }
+    if (guard.reason !== null) return failed(guard.reason);
     run = new Run(plan, prepared.value, resources.value, host, guard);
     return ok(run);
   } finally {

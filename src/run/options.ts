@@ -3,7 +3,6 @@
 import { dirname, resolve } from 'node:path';
 import { descriptorOf } from '../base/files/piped-files.ts';
 import type { StartInProcess } from '../base/in-process.ts';
-import type { WarningPolicy } from '../base/qualifier.ts';
 import type { Recovery } from '../etcd/recovery.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { FabricChoice } from '../faults/links/cluster-fabric.ts';
@@ -103,8 +102,8 @@ export interface RunOptions {
   readonly isIsolated: boolean;
   /** Nobody uses the run's clusters after the run, as in a trial of a search. */
   readonly discardsData?: boolean;
-  /** Decides which harmful warnings end the run at once. The libraries set no policy: their next call fails instead. */
-  readonly warningPolicy?: WarningPolicy;
+  /** The absolute paths that a test may change although they were there before it, from `explore.notData`. */
+  readonly notData?: readonly string[];
 }
 
 /** How to reach a remote cluster, and what may be done to the cluster. Credentials default to etcdctl's variables. */

@@ -3,6 +3,7 @@ import type { EnvironmentTable } from '../base/system/api.ts';
 import { system } from '../base/system/system.ts';
 import { sharedTable } from '../supervisor/process/parts.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
+import { isLocalhost } from '../supervisor/services/connection-string.ts';
 import { isOfThisMachine } from '../supervisor/services/network.ts';
 import type { OutsideCall } from '../supervisor/services/undeclared.ts';
 
@@ -21,6 +22,15 @@ export async function openOutsideCalls(processes: readonly SupervisedProcess[]):
     const isInside = ownPorts.has(port) && isOfThisMachine(host);
     return caller === undefined || isInside || listening.has(localPort) ? [] : [{ caller, host, port }];
   });
+}
+
+/**
+ * Leaves out the calls to ports of this machine on which nothing listens. A connection stays half-open if its server has
+ * died during a cut, and the relay has closed that server's port.
+ */
+export async function servedCalls(calls: readonly OutsideCall[]): Promise<readonly OutsideCall[]> {
+  const served = new Set(await system.listening(calls.map(({ port }) => port)));
+  return calls.filter(({ host, port }) => served.has(port) || !(isLocalhost(host) || isOfThisMachine(host)));
 }
 
 /** Resolves to all open connections of these processes, also to each other. Does not block on macOS. */

@@ -42,7 +42,7 @@ import { lifecycleSettings, processSettings, settingsEnv } from './process-setti
 import type { RemoteCluster } from './remote-cluster.ts';
 import { withRelayedServices } from './services.ts';
 import type { SharingCheck } from './sharing/sharing-check.ts';
-import { withTestEnv } from './sharing/test-env.ts';
+import { bypassesCluster, withTestEnv } from './sharing/test-env.ts';
 import type { StateFolder } from './state-folder.ts';
 import { unsetVariables } from './unset-variables.ts';
 import { certificateVariables, portVariables, runVariable, unlessSet } from './variables.ts';
@@ -130,7 +130,8 @@ export async function prepare(
   for (const { ports = {} } of all) for (const port of Object.values(ports)) resources.ports.add(port);
   if (options.fsync === false && all.every(({ endpoint }) => endpoint === null))
     return err('fsync can be turned off only for etcd, and none runs here: leave it on, or add members');
-  const added = neighbourEnv(all, process.env[endpointsVariable]);
+  const inherited = process.env[endpointsVariable];
+  const added = neighbourEnv(all, inherited);
   const ports = portVariables(all);
   const withAddressVariables = async (process: ProcessSpec): Promise<ProcessSpec> =>
     relay === null || process.endpoint !== null
@@ -152,8 +153,19 @@ export async function prepare(
     const filled = { ...rest, env: { ...env, ...filledIn(templates, env) } };
     return { spec, process: await withRelayedServices(filled, plan.services, resources.relay), unset };
   };
+  const isTestOfEtcd = options.isIsolated && all.some(({ endpoint }) => endpoint !== null);
+  const withOwnCluster = async (one: Prepared): Promise<Prepared> => {
+    const done = await completed(one);
+    if (!isTestOfEtcd || one.process.env[endpointsVariable] === inherited) return done;
+    await resources.sharing.probeDefaultPort();
+    if (!bypassesCluster(done.process, one.spec, all, plan, resources.sharing)) return done;
+    return completed({
+      ...one,
+      process: { ...one.process, env: { ...one.process.env, [endpointsVariable]: inherited } },
+    });
+  };
   await Promise.all([resources.services.watch(plan.services), resources.relay?.setServices(plan.services)]);
-  return admitted(await Promise.all(prepared.map(completed)), starting, plan, resources.sharing);
+  return admitted(await Promise.all(prepared.map(withOwnCluster)), starting, plan, resources.sharing);
 }
 
 /** Resolves to the processes with the variables of a test, or to everything that the test must not share. */

@@ -44,7 +44,7 @@ import type { HarmGuard } from './harm-guard.ts';
 import { openHistory } from './history.ts';
 import { giveNewAddress } from './move-member.ts';
 import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
-import { openCalls, openOutsideCalls } from './outside-calls.ts';
+import { openCalls, openOutsideCalls, servedCalls } from './outside-calls.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { settingsEnv } from './process-settings.ts';
@@ -56,6 +56,7 @@ import type { Report } from './report.ts';
 import type { OpenResources } from './resources.ts';
 import { RunLogs } from './run-logs.ts';
 import { CallWatch } from './sharing/call-watch.ts';
+import { sharesAllData } from './sharing/consent.ts';
 import { callerEnv, commandEnv } from './sharing/test-env.ts';
 import { unreachedVariables } from './unreached-variables.ts';
 import { runVariable } from './variables.ts';
@@ -87,11 +88,9 @@ export class Run {
   refusal: string | null = null;
   /** Gets each timed `clusterctl wait` that has just succeeded. */
   onWaited: (request: WaitedRequest) => void = () => {};
-  /** True if the cause of `refusal` is a harmful warning under `failOnWarnings`. */
-  isEndedByWarning = false;
   /** Notices calls to the development copies of a test's entries, once `watchDevelopment` has been called. */
   readonly calls: CallWatch;
-  /** Tells the user. Unlike the host's own `report`, this function ends a test at a harmful warning. */
+  /** Tells the user. Unlike the host's own `report`, this function ends a test at a harmful blocker. */
   readonly report: Report;
   readonly #plan: RunPlan;
   /** The source at the start. */
@@ -180,10 +179,7 @@ export class Run {
       },
     );
     resources.sharing.onRefused = (reason) => this.#refuse(reason);
-    guard.onHarm = (reason) => {
-      this.isEndedByWarning ||= this.refusal === null;
-      this.#refuse(reason);
-    };
+    guard.onHarm = (reason) => this.#refuse(reason);
     this.calls = new CallWatch(resources.sharing.copies, {
       processes: () => this.supervisor.processes,
       services: () => resources.services.declared,
@@ -271,7 +267,7 @@ export class Run {
   async undeclared(): Promise<readonly UndeclaredAddress[]> {
     if (this.relay === null) return [];
     const { processes } = this.supervisor;
-    const calls = [...(await this.#tappedCalls()), ...(await openOutsideCalls(processes))];
+    const calls = await servedCalls([...(await this.#tappedCalls()), ...(await openOutsideCalls(processes))]);
     return undeclaredAddresses(
       calls,
       this.participants,
@@ -286,18 +282,23 @@ export class Run {
   }
 
   /**
-   * Call this in a test. If the test reaches the development copy of one of its entries, the test gets a warning, or is refused:
-   * a scenario's faults would miss that server. `env` is the environment of the test's commands; null leaves out the hints.
+   * Call this in a test. The test is refused if it reaches the development copy of one of its entries. No consent to shared data
+   * lets a scenario go on, because its faults would miss that server. `env` is the environment of the test's commands; null leaves out the hints.
    */
-  async watchDevelopment(reaction: 'warn' | 'refuse', env: EnvironmentVariables | null): Promise<void> {
+  async watchDevelopment(kind: 'scenario' | 'test', env: EnvironmentVariables | null): Promise<void> {
     const { sharing } = this.#resources;
     await sharing.advise(env);
-    await this.calls.begin((text) =>
-      reaction === 'warn' ? sharing.reportOnce(qualifier('reaches-development', text)) : this.#refuse(text),
-    );
+    if (kind === 'scenario' || !sharesAllData())
+      await this.calls.begin((text) => sharing.reportOnce(qualifier('reaches-development', text)));
   }
 
-  /** Reports a warning or a hint, unless the run has reported the same text. */
+  /** Call this before the first step or command of a test, and after the last. Refuses a test that uses what is not its own. */
+  async lookForHarm(): Promise<void> {
+    await this.calls.look();
+    if (this.refusal === null) await this.#resources.sharing.lookForDatabases(this.supervisor.processes);
+  }
+
+  /** Reports a qualifier, unless the run has reported the same text. */
   reportOnce(item: Qualifier): void {
     this.#resources.sharing.reportOnce(item);
   }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import {
+  endsTest,
   lenientPolicy,
   type Qualifier,
   type QualifierCode,
@@ -26,14 +27,6 @@ type EntryPoint = 'scenario' | 'search' | 'trial' | 'test' | 'library';
 const everywhere = ['scenario', 'search', 'test', 'library'] as const;
 
 const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
-  'changes-data': everywhere,
-  'unseen-data': everywhere,
-  'bypassed-cluster': everywhere,
-  'stray-etcdctl': everywhere,
-  'port-in-use': everywhere,
-  'other-run': everywhere,
-  'other-host': ['search'],
-  'trials-change-data': ['search'],
   'health-only': everywhere,
   'ignored-file': everywhere,
   'procfile-line': everywhere,
@@ -57,12 +50,9 @@ const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
   'empty-check': ['scenario', 'search', 'library'],
   'unmatched-pattern': ['scenario', 'search'],
   'ambiguous-response': ['scenario', 'search'],
-  'default-endpoint': everywhere,
   'silent-process': ['scenario'],
   'unused-folder': ['scenario', 'search'],
   'partial-fault': everywhere,
-  'taken-over': ['scenario', 'search', 'test', 'library'],
-  'reaches-development': ['scenario', 'search', 'test', 'library'],
   crash: ['test', 'library'],
   'no-effect': ['scenario', 'trial', 'test', 'library'],
   'idle-cut': ['scenario', 'trial', 'library'],
@@ -133,6 +123,15 @@ it.each(warningCodes.flatMap((code) => (table[code] ?? []).map((entry) => [code,
   },
 );
 
+it.each(
+  qualifierCodes
+    .filter((code) => endsTest({ code }))
+    .flatMap((code) => everywhere.map((entry) => [code, entry] as const)),
+)('%s in a %s prevents a pass, although its code is accepted', (code, entry) => {
+  const policy = { failOnWarnings: false, acceptWarnings: [code, 'stack'] } as const;
+  expect(entryPoints[entry](qualifier(code, 'a harm'), policy)).toEqual([false, expect.stringContaining('a harm')]);
+});
+
 it('a search leaves out what has its place in the file of a trial', () => {
   const places = ['trial.yaml', 'trial.yaml:3', 'Procfile:1'];
   const kept = places.map((place) => trialQualifier(qualifier('procfile-line', '', place), 'trial.yaml')?.place);
@@ -141,7 +140,6 @@ it('a search leaves out what has its place in the file of a trial', () => {
 
 /** The tests that plant the cause of each code, and find that code. The tests above only pass codes along. */
 const producers: Readonly<Record<string, string>> = {
-  'base/qualifier': 'stack-accepts-harm',
   'chaos/load/response-forms': 'ambiguous-response',
   'chaos/phases/faults/fault-phase': 'essential-trial',
   'chaos/runner/crashes/crashes': 'removal-panic',
@@ -163,17 +161,18 @@ const producers: Readonly<Record<string, string>> = {
   'e2e/cli/session.slow': 'dropped-option',
   'e2e/cli/test-warnings.slow':
     'bare-share partial-fault default-endpoint ignored-flag ignored-steps incomplete-scenario incomplete-evidence ' +
-    'unused-folder out-of-reach trials-change-data recovery',
+    'unused-folder out-of-reach recovery',
   'e2e/faults/remote-faults.slow': 'member-returned',
   'e2e/library/warnings.slow': 'crash idle-cut fault-already-over',
-  'e2e/run/sharing.slow': 'unseen-data stray-etcdctl reaches-development',
+  'e2e/run/harm.slow': 'trials-change-data changed-files undeclared-server',
+  'e2e/run/sharing.slow': 'unseen-data reaches-development unknown-development',
   'library/warnings': 'unknown-option no-effect-yet',
   'run/container-check': 'taken-over',
   'run/env-rules': 'literal-reference ignored-env-text',
   'run/rereading.slow': 'empty-pipe',
   'run/folder-watch': 'lost-folder',
   'run/qualifier-causes':
-    'changes-data bypassed-cluster port-in-use other-run ignored-file procfile-line env-line unset-variable ' +
+    'changes-data stray-etcdctl port-in-use other-run ignored-file procfile-line env-line unset-variable ' +
     'ignored-setting missing-program missing-member not-saved no-control no-tracer http-proxy relay-error no-tap ' +
     'interrupted-connect replaced-endpoints default-port cleanup',
 };
@@ -186,7 +185,7 @@ it('each code has a test that produces the code', () => {
   expect(qualifierCodes.filter((code) => !named.includes(code))).toEqual([]);
 });
 
-it("a search keeps a harmful warning about a trial's step, without the place of the warning", () => {
+it("a search keeps the harm of a trial's step, without its place", () => {
   expect(trialQualifier(qualifier('default-endpoint', 'a', 'trial.yaml:3'), 'trial.yaml')).toEqual(
     qualifier('default-endpoint', 'a'),
   );

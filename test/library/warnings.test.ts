@@ -24,10 +24,11 @@ it('a fault on a service that has shown no effect yet gets a hint', () => {
   expect(shown).toMatchObject([{ code: 'no-effect-yet', text: 'nobody has called db' }]);
 });
 
-it('accepting the code stack gets its hint also if that code covers an earlier warning about data', () => {
-  const shown: string[] = [];
-  const warnings = new Warnings({ failOnWarnings: true, acceptWarnings: [] }, ({ code }) => shown.push(code));
+it('accepting a code does not allow harm, and the error does not advise it', () => {
+  const warnings = new Warnings(lenientPolicy, () => {});
   warnings.add([qualifier('changes-data', 'a')]);
-  warnings.accept(['stack']);
-  expect([warnings.endTest(), shown]).toEqual([null, ['changes-data', 'stack-accepts-harm']]);
+  warnings.accept(['stack', 'changes-data']);
+  expect(warnings.endTest()?.message).toMatch(
+    /remove the cause of changes-data, which cannot be accepted as a warning$/,
+  );
 });

@@ -155,7 +155,7 @@ describe('a run that 0.10.0 has started from a linked Procfile', () => {
     write(`state/clusterctl/${keyOf('main/Procfile')}-logs/db.log`, '');
     record('one/data', { owner: 'start' });
     record('main/Procfile', { complete: ['db'] });
-    const records = new DataRecords(at('one/Procfile'));
+    const records = new DataRecords(at('one/Procfile'), () => {});
     expect(records.ownerOf(at('one/data'), 'db')).toBe('start');
     expect(records.ownerOf(at('one/other'), 'script')).toBe('probably-start');
     expect(records.ownerOf(at('one/fixture'), 'db')).toBe('unknown');

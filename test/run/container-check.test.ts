@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Notice } from '../../src/base/notice.ts';
-import { lenientPolicy } from '../../src/base/qualifier.ts';
 import { err, ok } from '../../src/base/result.ts';
 import { ContainerCheck, type ContainerSurroundings } from '../../src/run/sharing/container-check.ts';
 import type { DevelopmentRun } from '../../src/run/sharing/development.ts';
@@ -77,22 +76,19 @@ function testBeside(
   all: readonly Described[],
   development: readonly DevelopmentRun[] = [],
   isEngineUp = true,
-  policy = lenientPolicy,
   more: Partial<ContainerSurroundings> = {},
 ) {
   class Engine extends DockerEngine {
     override list = async () => (isEngineUp ? ok(parseListing(all.map((one) => engineJson(one).listed))) : err('down'));
     override volumeStorage = async () => ok(parseVolumeStorage({ Volumes: volumes }));
   }
-  const warnings: string[] = [];
   const check = new ContainerCheck({
     procfile: join(root, 'Procfile'),
     stateDir,
     isStateDirNew: true,
     services: () => [],
     development: async () => development,
-    policy,
-    report: ({ text }) => warnings.push(text),
+    oldDataRefusal: () => null,
     ...more,
   });
   const request = (verb: string, described: Described, shareData = false, flags = {}): Promise<Notice | null> => {
@@ -105,7 +101,7 @@ function testBeside(
       ...flags,
     });
   };
-  return { request, warnings };
+  return { request };
 }
 
 describe('a container beside a running container', () => {
@@ -149,10 +145,10 @@ describe('a container beside a running container', () => {
     expect(await testBeside([own, { id: 'b', mount: 'pgdata' }]).request('start', own)).toBeNull();
 
     const first = { id: 'b', mount: 'pgdata', isRunning: false };
-    const { request, warnings } = testBeside([own, first]);
+    const { request } = testBeside([own, first]);
     expect(await request('start', first)).toBeNull();
     first.isRunning = true;
-    expect([await request('start', own), await request('attach', first), warnings]).toEqual([null, null, []]);
+    expect([await request('start', own), await request('attach', first)]).toEqual([null, null]);
   });
 
   it('is refused if --state-dir names a folder of development', async () => {
@@ -164,7 +160,7 @@ describe('a container beside a running container', () => {
   it('is refused if the other has a parent of a state folder that is not new', async () => {
     const inState = { id: 'a', mount: `${stateDir}/db` };
     const all = [inState, { id: 'b', isRunning: true, mount: join(parent, 'tmp') }];
-    const { request } = testBeside(all, [], true, lenientPolicy, { isStateDirNew: false });
+    const { request } = testBeside(all, [], true, { isStateDirNew: false });
     expect(await request('start', inState)).toContain('name-b');
   });
 
@@ -198,7 +194,7 @@ describe('a running container', () => {
 
   it('of start may be a dependency only at the address of a declared service, and is not stopped even then', async () => {
     const declaring = (port: number) =>
-      testBeside([running], [holding('b')], true, lenientPolicy, {
+      testBeside([running], [holding('b')], true, {
         services: () => [{ addresses: [{ host: 'localhost', port }] }],
       });
     expect(await declaring(5432).request('depend', running)).toMatch(
@@ -217,26 +213,27 @@ describe('a running container', () => {
     expect(await testBeside([running], [holding('b')]).request('stop', running, false, flags)).toContain(
       'its command would stop',
     );
-    const { request, warnings } = testBeside([running], [holding('e')]);
-    expect([await request('stop', running, false, flags), warnings]).toEqual([null, []]);
+    const { request } = testBeside([running], [holding('e')]);
+    expect(await request('stop', running, false, flags)).toBeNull();
   });
 
   it.each(['logs', 'wait', 'start'])('of start gets %s, which changes nothing', async (verb) => {
     expect(await testBeside([running], [holding('b')]).request(verb, running)).toBeNull();
   });
 
-  it('that was started by hand is taken over after a warning, and restarts beside its old neighbours', async () => {
+  it('that was started by hand is taken over with shareData, and restarts beside its old neighbours', async () => {
     const successor = { id: 'c', service: 'db', mount: 'sockets' };
     const all = [running, successor, { id: 'd', isRunning: true, mount: 'sockets' }];
-    const { request, warnings } = testBeside(all, [holding('e'), startOf('silent', false)]);
+    const { request } = testBeside(all, [holding('e'), startOf('silent', false)]);
 
-    expect(await request('attach', running)).toBeNull();
-    expect(warnings).toEqual([expect.stringContaining('takes over the container name-b')]);
+    expect(await request('attach', running, true)).toBeNull();
     expect([await request('stop', running), await request('start', successor)]).toEqual([null, null]);
   });
 
-  it('that was started by hand is left alone with failOnWarnings, also by a later request', async () => {
-    const { request } = testBeside([running], [], true, { failOnWarnings: true, acceptWarnings: [] });
+  it('that was started by hand is left alone without shareData, also by a later request and in a CI job', async () => {
+    vi.stubEnv('CLUSTERCTL_SHARE_DATA', '1');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { request } = testBeside([running]);
     for (const verb of ['attach', 'stop']) expect(await request(verb, running)).toMatchObject({ code: 'taken-over' });
   });
 

@@ -23,6 +23,7 @@ import { defaultOptions, type RunOptions } from '../../src/run/options.ts';
 import { planRun } from '../../src/run/plan.ts';
 import { reportAll } from '../../src/run/report.ts';
 import type { Run } from '../../src/run/run.ts';
+import * as etcdctlEnv from '../../src/run/sharing/etcdctl-env.ts';
 import { defaultPort } from '../../src/run/sharing/run-addresses.ts';
 import { freePorts } from '../support/ports.ts';
 
@@ -30,7 +31,6 @@ type Files = Readonly<Record<string, string>>;
 
 const [clientPort = 0, peerPort = 0, port = 0, otherPort = 0] = await freePorts(4);
 const etcd = `db: etcd --listen-client-urls http://127.0.0.1:${clientPort} --listen-peer-urls http://127.0.0.1:${peerPort}`;
-const strict = { failOnWarnings: true, acceptWarnings: [] };
 const cwd = process.cwd();
 let root = '';
 let codes: QualifierCode[] = [];
@@ -108,39 +108,43 @@ it.each<[QualifierCode, Files, Partial<RunOptions>?]>([
   ['ignored-setting', { Procfile: etcd }, { fresh: true }],
   ['missing-program', { Procfile: 'tool: tools/etcdctl version' }],
   ['no-tracer', {}, { disks: true }],
-])('%s is the code for %j, and the test goes on with failOnWarnings', async (code, files, options = {}) => {
+])('%s is the code for %j, and the test goes on', async (code, files, options = {}) => {
   write(files);
-  await opened({ ...options, warningPolicy: strict });
+  await opened(options);
   expect(codes).toEqual([code]);
 });
 
 it.each<[QualifierCode, Files]>([
-  ['changes-data', { 'clusterctl.yaml': 'processes: { web: { data: kept } }' }],
+  ['changes-data', { 'clusterctl.yaml': 'processes: { web: { data: kept } }', 'kept/rows': 'a' }],
   ['changes-data', { Procfile: `${etcd} --data-dir data`, 'data/member/snap/db': 'a fixture' }],
-  [
-    'bypassed-cluster',
-    { Procfile: `${etcd}\nweb: serve`, '.env': `CLUSTERCTL_ENDPOINTS=http://127.0.0.1:${otherPort}` },
-  ],
-])('%s is the code for %j, and with failOnWarnings no process starts unless accepted', async (code, files) => {
+])('%s is the code for %j, and no process starts', async (code, files) => {
   write(files);
-  expect(await open({ warningPolicy: { ...strict, acceptWarnings: ['ignored-file'] } })).toBe('undecided');
-  expect(codes).toEqual([code]);
-  await opened({ warningPolicy: { ...strict, acceptWarnings: [code] } });
+  expect([await open(), codes]).toEqual(['failed', [code]]);
+});
+
+it.each([
+  [true, ['stray-etcdctl']],
+  [false, []],
+])('stray-etcdctl: no shim can run, and a server on the default port is %s', async (isTaken, expected) => {
+  write({ Procfile: etcd });
+  vi.spyOn(etcdctlEnv, 'pathWithEtcdctl').mockReturnValue(null);
+  vi.spyOn(bind, 'answers').mockImplementation(async (_, asked) => isTaken && asked === defaultPort);
+  expect([(await open()) === 'failed', codes]).toEqual([isTaken, expected]);
 });
 
 it('port-in-use: another server has the PORT of a process', async () => {
   const server = createServer().listen(port, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
-  expect([await open({ warningPolicy: strict }), codes]).toEqual(['undecided', ['port-in-use']]);
+  expect([await open(), codes]).toEqual(['failed', ['port-in-use']]);
 });
 
 it('other-run: a second run with the same state folder ends before it starts a process', async () => {
   await (await opened({ history: null })).start([]);
-  const second = await opened({ history: null, warningPolicy: strict });
+  const second = await opened({ history: null });
   await second.start();
   await second.ended;
-  expect([codes, second.isEndedByWarning, second.supervisor.processes[0]?.starts]).toEqual([['other-run'], true, 0]);
+  expect([codes, second.refusal !== null, second.supervisor.processes[0]?.starts]).toEqual([['other-run'], true, 0]);
 });
 
 it('not-saved: the folder of the log history cannot be created', async () => {
@@ -197,7 +201,7 @@ it('replaced-endpoints and default-port: the shell or a server outside the test 
   write({ Procfile: etcd });
   vi.spyOn(bind, 'answers').mockImplementation(async (_, asked) => asked === defaultPort);
   vi.stubEnv('ETCDCTL_ENDPOINTS', `127.0.0.1:${otherPort}`);
-  await (await opened()).watchDevelopment('warn', {});
+  await (await opened()).watchDevelopment('test', {});
   expect(codes).toEqual(['replaced-endpoints', 'default-port']);
 });
 

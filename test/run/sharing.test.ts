@@ -5,10 +5,21 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { EnvironmentVariables } from '../../src/base/environment-variables.ts';
 import { type Notice, noticeText } from '../../src/base/notice.ts';
@@ -152,11 +163,11 @@ describe.each<[string, () => RunOptions]>([
       expect(printed).toBe('');
     });
 
-    it('runs twice on a fixture, and warns each run, because each is judged', async () => {
-      for (const run of ['first', 'second']) {
-        expect(await openTest(), run).not.toBeNull();
-        expect(printed, run).toMatch(/^warning: db: its \w+ folder .* already has data[^\n]*\n$/);
-      }
+    it('refuses a fixture, and runs on it in a CI job', async () => {
+      expect(await openTest()).toBeNull();
+      expect(printed).toMatch(/^blocker: db: its \w+ folder .* already has data.*shareData.*CLUSTERCTL_SHARE_DATA=1/s);
+      vi.stubEnv('CLUSTERCTL_SHARE_DATA', '1');
+      expect([(await openTest()) !== null, printed]).toEqual([true, '']);
     });
   });
 
@@ -186,11 +197,6 @@ describe.each<[string, () => RunOptions]>([
       expect(printed).toBe('');
       await develop();
       expect(printed).toBe('');
-    });
-
-    it('only warns about a fixture in another folder', async () => {
-      write({ Procfile: `db: ${etcd} --data-dir fixture`, 'fixture/member/snap/db': '' });
-      expect(await openTest()).not.toBeNull();
     });
 
     it('runs repeatedly once the user has deleted the data, until the next start', async () => {
@@ -227,10 +233,65 @@ describe.each<[string, () => RunOptions]>([
     expect(printed).toContain('clusterctl start has used');
   });
 
-  it('warns about a data setting outside the state folder', async () => {
-    write({ Procfile: 'db: true', 'clusterctl.yaml': 'processes: { db: { data: files } }' });
-    expect(await openTest()).not.toBeNull();
-    expect(printed).toContain('is outside the state folder');
+  describe.each<[string, Files, string]>([
+    ['a data setting', { 'clusterctl.yaml': 'processes: { db: { data: files } }' }, 'files/rows'],
+    ['a path in a variable', { '.env': 'DB=dev.sqlite3' }, 'dev.sqlite3'],
+    ['a URL', { '.env': 'DB=sqlite+aiosqlite:///./var/store?timeout=5' }, 'var/store'],
+    ['a connection string', { '.env': 'DB="Data Source=app.db;Cache=Shared"' }, 'app.db'],
+    ['a folder in a variable', { '.env': 'PGDATA=pgdata' }, 'pgdata/PG_VERSION'],
+    ['--data-dir', plainProcfile, database],
+  ])('with a database from %s', (_, files, file) => {
+    const content = 'SQLite format 3\0';
+    beforeEach(() => write({ Procfile: 'db: true', ...files }));
+
+    it('refuses what was there before, until the user consents', async () => {
+      write({ [file]: content });
+      expect(await openTest()).toBeNull();
+      expect(printed).toMatch(/already has data.*db: \{ shareData: true.*changes-data/s);
+      write(consent);
+      expect([(await openTest()) !== null, printed]).toEqual([true, '']);
+    });
+
+    it('runs on what a test has created, until something else writes to it', async () => {
+      const first = await openTest();
+      await pause(20); // file times are coarser than the clock
+      write({ [file]: content });
+      await first?.close();
+      for (const run of ['second', 'third']) {
+        const opened = await openTest();
+        expect([opened !== null, printed], run).toEqual([true, '']);
+        write({ [file]: content + run });
+        await opened?.close();
+      }
+      utimesSync(file, new Date(), new Date(Date.now() + 5_000));
+      expect(await openTest()).toBeNull();
+    });
+  });
+
+  it('refuses a database outside the project that a URL of .env names', async () => {
+    write({ Procfile: 'db: true', '.env': `DB=sqlite:///${root}/dev.db`, '../dev.db': 'rows' });
+    expect(await openTest()).toBeNull();
+  });
+
+  it('wants the consent of each entry that gets the variable of a database', async () => {
+    write({ Procfile: 'db: true\nweb: true\njob: true', '.env': 'DB=dev.db', 'dev.db': 'rows', ...consent });
+    expect(await openTest()).toBeNull();
+    expect(printed).toContain('{ web: { shareData: true }, job: { shareData: true } }');
+  });
+
+  it('ignores a database that is read-only, in a cache, or of the shell outside the project', async () => {
+    const env = 'A=file:dev.db?mode=ro\nB=.cache/a.db\nC=zip.db';
+    write({
+      Procfile: 'db: true',
+      '.env': env,
+      'dev.db': 'a',
+      '.cache/a.db': 'a',
+      'zip.db': 'a',
+      '../history.db': 'a',
+    });
+    chmodSync('zip.db', 0o444);
+    vi.stubEnv('HISTORY', join(root, 'history.db'));
+    expect([(await openTest()) !== null, printed]).toEqual([true, '']);
   });
 
   it.each<[string, boolean, Files]>([
@@ -311,11 +372,11 @@ describe.each<[string, () => RunOptions]>([
   });
 });
 
-it('a test keeps CLUSTERCTL_ENDPOINTS of .env with a warning, and still leads etcdctl to its member', async () => {
+it('a test replaces CLUSTERCTL_ENDPOINTS of .env, and leads etcdctl to its member', async () => {
   write({ Procfile: `db: ${etcd}\nweb: true`, '.env': 'CLUSTERCTL_ENDPOINTS=dev:1' });
   const env = envOf(await open((await isolatedRun(defaultOptions)).options), 'web');
-  expect(printed).toContain("bypass the test's cluster");
-  expect(env?.['CLUSTERCTL_ENDPOINTS']).toBe('dev:1');
+  expect(printed).toMatch(/^hint: CLUSTERCTL_ENDPOINTS=dev:1 is not an address of the test.*\n$/);
+  expect(env?.['CLUSTERCTL_ENDPOINTS']).toBe(url);
   expect(reached(env)).toBe(url);
 });
 

@@ -7,6 +7,7 @@ import type { Redacted } from '../../base/redactor.ts';
 import type { EtcdUse } from '../../faults/model/etcd-use.ts';
 import { meshOf, namesOf } from '../../faults/model/link-resolver.ts';
 import { realAddressProblem } from '../../faults/planning/dry-run.ts';
+import { openFilesOf } from '../../run/open-files.ts';
 import { clustersWithOwnAddresses } from '../../run/own-addresses.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
@@ -58,7 +59,6 @@ import { containerDataOf, excusedByLoss } from './usage/container-data.ts';
 import { Disks, unusedFolderWarnings } from './usage/disks.ts';
 import { EtcdWaits } from './usage/etcd-waits.ts';
 import { findIdleCuts } from './usage/idle-cuts.ts';
-import { openFilesOf } from './usage/open-files.ts';
 import { udpUsersOf } from './usage/udp-users.ts';
 import { pause } from './waits.ts';
 
@@ -250,13 +250,19 @@ class ScenarioRun {
     if (this.isAbandoned) return;
     if (this.#request.scenario.isFair) {
       const isBaseline = this.#isBaseline;
+      const { processes } = this.#run.supervisor;
+      const sharingData = processes.flatMap(({ spec }) => (spec.shareData === true ? spec.name : []));
       const containerData = isBaseline ? await containerDataOf(this.#run, this.#stateDir) : [];
       this.#topology = {
         ...topologyOf(this.#run),
         ...(this.#followsEtcd && { etcdUses: await this.#etcdUses() }),
         ...(clustersWithOwnAddresses(this.#run).length > 0 && { hasOwnAddresses: true }),
         undeclared: await this.#run.undeclared(),
-        ...(isBaseline && { openFiles: openFilesOf(this.#run, this.#stateDir), udpUsers: udpUsersOf(this.#run) }),
+        ...(isBaseline && {
+          openFiles: openFilesOf(processes, this.#stateDir).map(({ spec, path }) => ({ process: spec.name, path })),
+          udpUsers: udpUsersOf(this.#run),
+        }),
+        ...(isBaseline && sharingData.length > 0 && { sharingData }),
         ...(containerData.length > 0 && { containerData }),
       };
     }
@@ -328,13 +334,13 @@ class ScenarioRun {
   }
 
   async #startAndRun(): Promise<void> {
-    await this.#run.watchDevelopment('refuse', this.#run.sharedEnvironment({}));
+    await this.#run.watchDevelopment('scenario', this.#run.sharedEnvironment({}));
     if (!this.#probes.areAdmitted()) return this.#check(inconclusive('start', 'the test was refused'));
     await this.#actions.prepare(this.#request.redactor);
     if (this.#followsEtcd) await this.#run.relay?.calls.followEtcdClients([...this.#context.members.keys()]);
     if (this.#request.scenario.isFair && this.#isBaseline) await this.#run.relay?.calls.watchForWrites();
     if (!(await this.#start())) return;
-    await this.#run.calls.look();
+    await this.#run.lookForHarm();
     if (this.#run.refusal !== null) return this.#check(inconclusive('start', 'the test was refused'));
     const doubt = this.#attempts.doubt();
     if (doubt !== null) this.#check(doubt);
@@ -352,7 +358,7 @@ class ScenarioRun {
     });
     const idleCuts = await findIdleCuts(this.#context, () => this.#runSteps()).finally(unfollow);
     if (this.#request.interrupted.aborted) return;
-    await this.#run.calls.look();
+    await this.#run.lookForHarm();
     if (this.#run.refusal !== null) return this.#check(inconclusive('run', 'the test was refused'));
     // A fault may have been effective before a connection escaped the fault.
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;

@@ -1,7 +1,6 @@
 /** Everything that a scenario needs to run. */
 
 import { join } from 'node:path';
-import type { WarningPolicy } from '../../base/qualifier.ts';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import type { Report } from '../../run/report.ts';
 import type { Run } from '../../run/run.ts';
@@ -24,8 +23,6 @@ export interface ScenarioRequest {
   readonly lingerMs?: number;
   /** Whether the state folder of a run that has not passed is left out of the evidence. */
   readonly discardsData?: boolean;
-  /** Decides which harmful warnings end the run at once. By default no warning does. */
-  readonly policy?: WarningPolicy;
   /** Replaces the steps, for a search that chooses each trial from the results of the earlier trials. */
   readonly drive?: ((actions: Actions, resultWith: InterimResult) => Promise<void>) | undefined;
   /** The existing folder that gets the evidence. */

@@ -5,7 +5,7 @@
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { lenientPolicy, qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -44,7 +44,6 @@ async function runHeadless(request: ScenarioRequest, attempts: StartAttempts): P
     ...runOptionsOf(request.scenario, request.file, request.flags),
     realAddresses: attempts.usesRealAddresses,
     discardsData: request.discardsData === true,
-    warningPolicy: request.policy ?? lenientPolicy,
   };
   const ran = await withHeadlessRun(wanted, request.report, async (run, { folders, stateDir }) => {
     run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);

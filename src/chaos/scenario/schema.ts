@@ -1,7 +1,7 @@
 /** The schema of scenarios. Messages say what is expected, and editors show the descriptions. */
 
 import * as z from 'zod';
-import { parseAcceptedCode, qualifierCodes } from '../../base/qualifier.ts';
+import { parseAcceptedCode, qualifierCodes, retiredCodes } from '../../base/qualifier.ts';
 import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { delayMaxMs } from '../../faults/model/words.ts';
@@ -515,7 +515,7 @@ const exploreSchema = z
   .partial();
 
 const acceptedCodeSchema = z.enum(
-  [...qualifierCodes, 'stack' as const].filter((code) => parseAcceptedCode(code).ok),
+  [...qualifierCodes, ...retiredCodes, 'stack' as const].filter((code) => parseAcceptedCode(code).ok),
   {
     error: ({ input }) => {
       const parsed = parseAcceptedCode(String(input));

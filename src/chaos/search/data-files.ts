@@ -1,8 +1,9 @@
 /** Finds the data that a run has written outside its state folder, and that all trials would therefore share. */
-import { fstatSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
-import { basename, dirname, join, relative, sep } from 'node:path';
+import { fstatSync, lstatSync, realpathSync } from 'node:fs';
+import { basename, dirname, relative, sep } from 'node:path';
 import { isWithin } from '../../base/paths.ts';
 import { tryOr } from '../../base/try-or.ts';
+import { cacheFolder, changedFiles, databaseName } from '../../run/sharing/databases.ts';
 import type { OpenFile } from '../topology.ts';
 
 export interface DataFile {
@@ -20,15 +21,11 @@ export interface DataScan {
   readonly openFiles: readonly OpenFile[];
 }
 
-const cacheFolder =
-  /^(?:node_modules|__pycache__|site-packages|\.?venv|hsperfdata_.*|go-build\d*|telemetry|\.(?:git|hg|jj|idea|vscode|next|nuxt|svelte-kit|angular|astro|turbo|vite|gradle|m2|npm|tox|[\w-]*cache))$/;
 /** Only a database counts as data in these, because applications also keep real data below such names. */
 const outputFolder = /^(?:_?build|dist|target|out|obj|bin|vendor|coverage|[cC]aches?|_?[lL]ogs?|pids)$/;
-const databaseFile = /\.(?:db|sqlite3?|duckdb|[mr]db|aof)$|^\d+\.log$/;
+const numberedLog = /^\d+\.log$/;
 const otherFile =
   /\.(?:log(?:[.-][\d._-]+)?|out|err|pid|pyc|class|o|tsbuildinfo|sw[op])$|^\.(?:DS_Store|\w+cache)$|^log\.txt$/;
-/** The scan is breadth-first, and ends after this many entries. */
-const entriesMax = 200_000;
 
 /** Returns the files that were changed in the roots, or were open for writing anywhere, except caches and logs. */
 export function dataFilesOf(scan: DataScan): readonly DataFile[] {
@@ -48,23 +45,8 @@ export function dataFilesOf(scan: DataScan): readonly DataFile[] {
 function isData(path: string): boolean {
   const folders = dirname(path).split(sep);
   if (folders.some((name) => cacheFolder.test(name))) return false;
-  if (databaseFile.test(basename(path))) return true;
+  if (databaseName.test(path) || numberedLog.test(basename(path))) return true;
   return !otherFile.test(basename(path)) && !folders.some((name) => outputFolder.test(name));
-}
-
-function* changedFiles(roots: readonly string[], sinceMs: number): Generator<string> {
-  const folders = new Set(roots);
-  let count = 0;
-  for (const folder of folders) {
-    const entries = tryOr(() => readdirSync(folder, { withFileTypes: true }), []);
-    const isForeign = entries.some(({ name }) => name === 'CACHEDIR.TAG' || name === '.clusterctl-evidence');
-    for (const entry of isForeign && !roots.includes(folder) ? [] : entries) {
-      if (++count > entriesMax) return;
-      const path = join(folder, entry.name);
-      if (entry.isDirectory() && !cacheFolder.test(entry.name)) folders.add(path);
-      if (entry.isFile() && tryOr(() => lstatSync(path).ctimeMs >= sinceMs, false)) yield path;
-    }
-  }
 }
 
 /** Returns the paths for a message. Several files in one folder of `cwd` are named by that folder. */

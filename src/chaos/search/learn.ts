@@ -3,17 +3,20 @@
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { listed } from '../../base/english.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { ciRemedy, sharesAllData } from '../../run/sharing/consent.ts';
+import { hasOnlyTestData } from '../../run/sharing/data-records.ts';
+import { databaseOf, isCreatedSince } from '../../run/sharing/databases.ts';
 import { awaitedEtcdOf } from '../etcd-uses.ts';
 import { folderOf, runOptionsOf } from '../runner/options/run-options.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { infersTerms, raftLimitMs, testedClusters } from '../tested-clusters.ts';
-import { groupsOf, type ReportedTopology } from '../topology.ts';
+import { type ContainerData, groupsOf, type ReportedTopology } from '../topology.ts';
 import { sharedContainerData } from './containers.ts';
 import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
 import { lacksEvidence, type Ran, recovered } from './lab.ts';
 import type { ProcessLab } from './process-lab.ts';
-import { sharedServers } from './reach.ts';
+import { sharedServers, unallowedServers } from './reach.ts';
 import { triesOnlyCalls } from './selection.ts';
 import type { Subject } from './subject.ts';
 import { idleRunMs, judgesInTheEnd } from './timing.ts';
@@ -85,20 +88,7 @@ export function protectData(first: Ran, topology: ReportedTopology, lab: Process
   );
   runInTurn([...new Set([...sharedServers(topology, scenario.explore), ...names, ...exclusive])], lab, note);
   if (names.length === 0) return [];
-  if (files.length > 0)
-    lab.qualify(
-      qualifier(
-        'trials-change-data',
-        `trials change ${shortList(dataNames(files, cwd))}: keep data in $CLUSTERCTL_STATE_DIR, or list what is not data in explore.notData`,
-      ),
-    );
-  if (contained.length > 0)
-    lab.qualify(
-      qualifier(
-        'trials-change-data',
-        `trials change the data of containers, ${shortList(inContainers)}: use run --rm with folders below $CLUSTERCTL_STATE_DIR, or list the entry in explore.notData`,
-      ),
-    );
+  for (const item of changeQualifiers(files, contained, first, topology, cwd)) lab.qualify(item);
   if (scenario.explore.only.some((pattern) => pattern.split(/\s+/).includes('kill'))) return [];
   const owners = groupsOf(
     topology.participants.filter(({ name }) => [...files, ...contained].some(({ process }) => process === name)),
@@ -106,6 +96,56 @@ export function protectData(first: Ran, topology: ReportedTopology, lab: Process
   if (owners.length > 0)
     note(`to protect the files, kill spares ${listed(owners, 'and')} unless explore.only names kill`);
   return owners;
+}
+
+/** Refuses the search for the user's databases and volumes. All else that trials change without `shareData` gets a hint. */
+function changeQualifiers(
+  files: readonly DataFile[],
+  contained: readonly ContainerData[],
+  { result }: Ran,
+  { sharingData = [] }: ReportedTopology,
+  cwd: string,
+): readonly Qualifier[] {
+  if (sharesAllData()) return [];
+  // Nothing tells which process has written a file that is closed again.
+  const lacksConsent = ({ process }: Pick<DataFile, 'process'>) =>
+    process === undefined ? sharingData.length === 0 : !sharingData.includes(process);
+  const isOfUser = (path: string) => !isCreatedSince(path, Date.parse(result.startedAt)) && !hasOnlyTestData(path);
+  const changed = files.filter(lacksConsent);
+  const kept = contained.filter(lacksConsent);
+  const databases = changed.flatMap(({ path }) => databaseOf(path) ?? []).filter(isOfUser);
+  const volumes = kept.filter(({ isExclusive, hasVolumes }) => isExclusive || hasVolumes);
+  const namesOf = (some: readonly DataFile[], ofContainers: readonly ContainerData[]) =>
+    shortList([...dataNames(some, cwd), ...new Set(ofContainers.map(({ type, name }) => `${type} ${name}`))]);
+
+  const remedy = 'keep data in $CLUSTERCTL_STATE_DIR, or list what is not data in explore.notData';
+  if (databases.length + volumes.length === 0)
+    return changed.length + kept.length === 0
+      ? []
+      : [qualifier('changed-files', `trials change ${namesOf(changed, kept)}: ${remedy}`)];
+  const lines = [
+    `trials would change ${namesOf(
+      databases.map((path) => ({ path })),
+      volumes,
+    )}: ${remedy}`,
+    ...(volumes.length > 0
+      ? ['  For a container, use run --rm with folders below $CLUSTERCTL_STATE_DIR, or list its entry there.']
+      : []),
+    `  To test on this data, set shareData: true for its entry in clusterctl.yaml, or ${ciRemedy}.`,
+  ];
+  return [qualifier('trials-change-data', lines.join('\n'))];
+}
+
+/** Ends the search if it has seen a call to a server on this machine, and the user has allowed no use of that server. */
+export function refuseUndeclared(topology: ReportedTopology, lab: ProcessLab): void {
+  const servers = sharesAllData() ? [] : unallowedServers(topology, lab.subject.scenario.explore);
+  if (servers.length === 0) return;
+  const lines = [
+    `trials would use the undeclared ${servers.length === 1 ? 'server' : 'servers'} ${listed(servers, 'and')}, whose data may be that of development`,
+    '  Declare each under services in clusterctl.yaml, or run it from the Procfile.',
+    `  To use it without faults, list its address in explore.except, or ${ciRemedy}.`,
+  ];
+  lab.qualify(qualifier('undeclared-server', lines.join('\n')));
 }
 
 /** Returns the groups that a kill at a call must spare. Any caller may open a data file just for the action. */

@@ -16,7 +16,7 @@ import { pipeHandover } from '../../base/files/pipe-handover.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { isQualifier, noticeText } from '../../base/notice.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
-import { endedText, endsTest, type Qualifier, rowOf, stackHints, type WarningPolicy } from '../../base/qualifier.ts';
+import { endedText, endsTest, type Qualifier } from '../../base/qualifier.ts';
 import type { Redactor } from '../../base/redactor.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
@@ -39,7 +39,7 @@ import { Slots } from './slots.ts';
 import { consistencyOf, type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
 import { judgesInTheEnd } from './timing.ts';
-import { parseQualifierRecord, trialFlags, trialQualifier } from './trial-qualifiers.ts';
+import { parseQualifierRecord, trialQualifier } from './trial-qualifiers.ts';
 import { Violations } from './violations.ts';
 
 export interface LabOptions {
@@ -53,7 +53,6 @@ export interface LabOptions {
   /** Whether the evidence of a run that has passed is kept, too. */
   readonly keepsAll: boolean;
   readonly interrupted: AbortSignal;
-  readonly policy: WarningPolicy;
   /** Gets the line of each different warning and hint of the runs once, as soon as a run prints the line. */
   readonly warn: (line: string) => void;
 }
@@ -92,21 +91,19 @@ export class ProcessLab implements Lab {
     this.slots = new Slots(options.jobs);
   }
 
-  /** Says which harmful warnings have ended the search. Null if none has. */
+  /** Says which harmful blockers have ended the search. Null if none has. */
   get endedByWarning(): string | null {
-    const harmful = this.qualifiers.filter((item) => endsTest(item, this.#options.policy));
+    const harmful = this.qualifiers.filter(endsTest);
     return harmful.length === 0 ? null : endedText(harmful);
   }
 
-  /** Adds a qualifier to the list of the search, and shows the qualifier once. A harmful warning may end all runs. */
+  /** Adds a qualifier to the list of the search, and shows the qualifier once. A harmful blocker ends all runs. */
   qualify(item: Qualifier): void {
-    const { policy, warn } = this.#options;
+    const line = noticeText(item);
     this.qualifiers.push(item);
-    for (const line of [item, ...stackHints(item, policy)].map(noticeText)) {
-      if (!this.#warnings.has(line)) warn(line);
-      this.#warnings.add(line);
-    }
-    if (endsTest(item, policy)) this.#deadline.expire();
+    if (!this.#warnings.has(line)) this.#options.warn(line);
+    this.#warnings.add(line);
+    if (endsTest(item)) this.#deadline.expire();
   }
 
   room(): Promise<Room> {
@@ -202,11 +199,10 @@ export class ProcessLab implements Lab {
       interrupted: signal,
       onResult: (result) => seen.push(result),
       progress: { begin() {}, end() {}, check() {} },
-      policy: this.#options.policy,
       report: (notice) => {
         notices.push(noticeText(notice));
         // The first run of the search has reported on the stack, but only this run may reach development.
-        if (isQualifier(notice) && rowOf(notice.code).isHarmful) this.#qualifyTrial(redactor.redact(notice), file);
+        if (isQualifier(notice) && endsTest(notice)) this.#qualifyTrial(redactor.redact(notice), file);
       },
     });
     writeFileSync(file, withoutPasswords(textOf(performed)));
@@ -233,12 +229,12 @@ export class ProcessLab implements Lab {
       '--discard-data',
       '--json',
       `--report=${folder}`,
-      ...trialFlags(this.#options.policy),
+      '--trial',
       ...unwrittenFlags(this.subject),
     ];
     // The run masks the passwords in its scenario, unless the run is stopped before reading the file.
     const take = (item: Qualifier) => {
-      if (!script.isLenient || rowOf(item.code).isHarmful) this.#qualifyTrial(item, file);
+      if (!script.isLenient || endsTest(item)) this.#qualifyTrial(item, file);
     };
     return this.#play(flags, file, signal, take).finally(() => writeFileSync(file, withoutPasswords(text)));
   }

@@ -64,6 +64,11 @@ export function missedServers(topology: ReportedTopology, explore: ExplorePlan):
     .filter(isLocal);
 }
 
+/** Returns the missed servers that `notData` does not list either. */
+export function unallowedServers(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
+  return missedServers(topology, explore).filter((address) => !includesAddress(explore.notData, address));
+}
+
 /** Returns the declared services that were not seen to be called, and are not left out. */
 function uncalledServices({ participants, calls }: ReportedTopology, { except }: ExplorePlan): readonly string[] {
   const services = participants.flatMap(({ name, isService }) => (isService ? name : []));

@@ -1,7 +1,7 @@
 /** A search, and how each kind of phase joins the search. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
-import type { Qualifier } from '../../base/qualifier.ts';
+import type { Qualifier, WarningPolicy } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { SequenceRow } from '../scenario/sequence-table.ts';
@@ -15,6 +15,7 @@ import type { Finding } from './result.ts';
 import type { Shard, TrialSelection } from './selection.ts';
 
 export interface SearchRequest extends LabOptions {
+  readonly policy: WarningPolicy;
   /** With 0, the search only plans. */
   readonly forMs: number;
   /** The folder for the scenarios that are found. */

@@ -2,13 +2,7 @@
  * How the qualifiers of a trial get from its process to the search, and what the qualifiers mean for the search. Pure.
  */
 import { parseObject } from '../../base/json-check.ts';
-import { isQualifierCode, type Qualifier, qualifier, rowOf, type WarningPolicy } from '../../base/qualifier.ts';
-
-/** Returns the flags with which `chaos run` prints its qualifiers as records, and ends at a harmful warning. */
-export function trialFlags({ failOnWarnings, acceptWarnings }: WarningPolicy): readonly string[] {
-  const accepted = acceptWarnings.length === 0 ? [] : [`--accept-warnings=${acceptWarnings.join(',')}`];
-  return ['--trial', ...(failOnWarnings ? ['--fail-on-warnings', ...accepted] : [])];
-}
+import { endsTest, isQualifierCode, type Qualifier, qualifier, rowOf } from '../../base/qualifier.ts';
 
 /** Returns the line that a trial writes to standard error. */
 export function qualifierRecord({ code, text, place }: Qualifier): string {
@@ -29,6 +23,6 @@ export function parseQualifierRecord(line: string): Qualifier | null {
  */
 export function trialQualifier(item: Qualifier, file: string): Qualifier | null {
   const { code, text, place } = item;
-  if (place === file || place?.startsWith(`${file}:`)) return rowOf(code).isHarmful ? qualifier(code, text) : null;
+  if (place === file || place?.startsWith(`${file}:`)) return endsTest(item) ? qualifier(code, text) : null;
   return { level: rowOf(code).isOfSteps ? 'hint' : item.level, code, text, place };
 }

@@ -57,15 +57,14 @@ export const command = defineCommand({
 /** Resolves to the exit code of the command, or to the reason why the command never ran, as an exit code. */
 async function test({ words, flags, typed, settings }: Invocation<typeof ownFlags>): Promise<number> {
   if (words.join('').trim() === '') return misused('test needs a command: clusterctl test --members 3 -- npm test');
-  const warningPolicy = mergedPolicy(lenientPolicy, policyOf(flags));
-  const options = { ...runOptions(flags), fsync: flags.fsync, warningPolicy };
+  const options = { ...runOptions(flags), fsync: flags.fsync };
   if (procfileOf(options) === '-')
     return misused('test cannot read the Procfile from stdin, which belongs to the command: pass a file to -f');
   const [{ runInForeground }, { TestTask }] = await Promise.all([
     import('../foreground.ts'),
     import('../test-task.ts'),
   ]);
-  const warnings = new TestWarnings(warningPolicy);
+  const warnings = new TestWarnings(mergedPolicy(lenientPolicy, policyOf(flags)));
   for (const hint of await unusedProcfileHints(options, settings)) warnings.report(hint);
   for (const hint of commandEnvHints(typed.has('env') ? options.envFiles : null, words, options.control.socket))
     warnings.report(hint);
@@ -91,7 +90,7 @@ async function test({ words, flags, typed, settings }: Invocation<typeof ownFlag
     if (flags.keep) complain(`data and logs are kept: clusterctl logs --state-dir ${shellWord(run.stateDir)}`);
     else if (task.hasFailed && run.folders.length > 0)
       complain('run again with --keep to keep the data and logs of a failure');
-    return warnings.exitCodeOf(code, task.hasFailed);
+    return warnings.exitCodeOf(code);
   } finally {
     if (!flags.keep) run.removeFolders();
   }

@@ -57,7 +57,7 @@ function describe({ port, pid, spec }: CopyPort, source: string): string {
 
 function remedy({ spec }: CopyPort): string {
   const variable = spec.endpoint === null ? portVariablesOf(spec).at(-1) : 'CLUSTERCTL_ENDPOINTS';
-  return `use $${variable}, or stop development first`;
+  return `use $${variable}, stop development first, or declare the address as a service`;
 }
 
 /** `holder` says who runs the same command, as a clause. */

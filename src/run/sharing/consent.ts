@@ -10,5 +10,10 @@ export function sharesAllData(): boolean {
   return process.env['CLUSTERCTL_SHARE_DATA'] === '1';
 }
 
+/** Whether the user lets tests change the data at rest of this process. */
+export function sharesData({ shareData }: { readonly shareData?: boolean }): boolean {
+  return shareData === true || sharesAllData();
+}
+
 /** The remedy that ends every refusal which the variable can lift. */
 export const ciRemedy = 'in a CI job whose data is thrown away, set CLUSTERCTL_SHARE_DATA=1';

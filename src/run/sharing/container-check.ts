@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Notice } from '../../base/notice.ts';
 import { isWithin, movedPath } from '../../base/paths.ts';
-import { endsTest, type Qualifier, qualifier, type WarningPolicy } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/qualifier.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { resolveLinks } from '../../faults/disk/folder.ts';
 import { isAlive, type ListedContainer, type Mount } from '../../supervisor/containers/container.ts';
@@ -14,12 +14,12 @@ import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { hasAddress, type Service } from '../../supervisor/services/service.ts';
 import {
   dependencyRefusal,
+  handStartedRefusal,
   holdsData,
   mountConflict,
   mountRefusal,
   stopCommandRefusal,
   takeoverRefusal,
-  takeoverWarning,
 } from './container-rules.ts';
 import { type DevelopmentRun, holderOf, unknownHoldingsText } from './development.ts';
 
@@ -32,8 +32,8 @@ export interface ContainerSurroundings {
   services(): readonly Pick<Service, 'addresses'>[];
   /** Resolves to the runs of `start` in their current state. */
   development(): Promise<readonly DevelopmentRun[]>;
-  readonly policy: WarningPolicy;
-  report(item: Qualifier): void;
+  /** Judges the data at rest in the writable mounts of a container. */
+  oldDataRefusal(spec: ProcessSpec, folders: readonly string[]): Notice | null;
 }
 
 export class ContainerCheck {
@@ -47,7 +47,7 @@ export class ContainerCheck {
     this.#around = around;
   }
 
-  /** Resolves to the refusal, to an unreported warning that ends the test, or to null if the request may reach the engine. Never rejects. */
+  /** Resolves to the refusal, which may be an unreported blocker, or to null if the request may reach the engine. Never rejects. */
   async refusalOf(spec: ProcessSpec, request: ContainerRequest): Promise<Notice | null> {
     const { verb, container } = request;
     const { id, name, composeService } = container;
@@ -64,9 +64,7 @@ export class ContainerCheck {
       const unknown = unknownHoldingsText(runs);
       if (unknown !== null) return this.#refusalFor(spec, request, `which may be that of development; ${unknown}`);
       if (request.isOfStopCommand === true) return null;
-      const takeover = qualifier('taken-over', takeoverWarning(spec.entry, name));
-      if (endsTest(takeover, this.#around.policy)) return takeover;
-      this.#around.report(takeover);
+      if (spec.shareData !== true) return qualifier('taken-over', handStartedRefusal(spec.entry, name));
       this.#own.add(id);
       this.#takenOver.add(id).add(composeService ?? id);
       return null;
@@ -74,7 +72,9 @@ export class ContainerCheck {
 
     if (verb !== 'start' && verb !== 'restart') return null;
     const mayShare = spec.shareData === true || this.#takenOver.has(composeService);
-    const refusal = mayShare ? null : await this.#mountRefusal(spec, request, runs);
+    const refusal = mayShare
+      ? null
+      : ((await this.#mountRefusal(spec, request, runs)) ?? this.#around.oldDataRefusal(spec, container.folders));
     if (refusal === null) this.#own.add(id);
     return refusal;
   }

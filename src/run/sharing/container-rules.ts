@@ -89,9 +89,10 @@ export function stopCommandRefusal(entry: string, verb: string, container: strin
   ].join('\n');
 }
 
-export function takeoverWarning(entry: string, container: string): string {
-  return (
-    `${entry}: the test takes over the container ${container}, which was running before it, and may kill, replace or stop it: ` +
-    'to keep the container, remove the entry and declare it under services'
-  );
+export function handStartedRefusal(entry: string, container: string): string {
+  return [
+    `${entry}: the test would take over the container ${container}, which was running before it, and may kill, replace or stop it`,
+    '  Stop the container first, or remove the entry and declare the container under services.',
+    `  To let tests have the container and its data, ${consentAdvice(entry)}.`,
+  ].join('\n');
 }

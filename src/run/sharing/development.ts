@@ -95,7 +95,7 @@ export async function askPorts({
   });
 }
 
-/** Resolves to a warning if a run of `start` keeps its data in the state folder of a test. */
+/** Resolves to a blocker if a run of `start` keeps its data in the state folder of a test. */
 export async function sharedStateWarnings(stateDir: string): Promise<readonly Qualifier[]> {
   const runs = namesIn(stateDir).length === 0 ? [] : await askDevelopment(null);
   const warnings = runs.map(async ({ pid, socket, holdings }) => {
@@ -106,7 +106,7 @@ export async function sharedStateWarnings(stateDir: string): Promise<readonly Qu
     return used !== undefined && realPath(used) === realPath(stateDir)
       ? qualifier(
           'other-run',
-          `clusterctl start (process ${pid}) keeps its data in ${stateDir} too: stop that run, or drop --state-dir`,
+          `clusterctl start (process ${pid}) keeps its data in ${stateDir} too: stop that run, or give the test another state folder`,
         )
       : [];
   });

@@ -8,20 +8,20 @@
  * 3. When any other member is ready, from the member's open files. etcd has then written to the folder, but no client has.
  */
 
-import { statSync } from 'node:fs';
 import { isQualifier, type Notice } from '../../base/notice.ts';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { tryOr } from '../../base/try-or.ts';
 import { locateDataFolder } from '../../faults/disk/folder.ts';
 import { realPath } from '../../supervisor/control/path.ts';
 import { proxyAddress, runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import { procfileLocation, type RunOptions, stateDirOf } from '../options.ts';
+import { type RunOptions, stateDirOf } from '../options.ts';
 import type { EtcdCall } from '../process-endpoint.ts';
-import { DataRecords } from './data-records.ts';
+import { ciRemedy, sharesAllData, sharesData } from './consent.ts';
+import type { DataRecords } from './data-records.ts';
+import { isCreatedSince } from './databases.ts';
 import { configuredFolders, dataIn, isLiteralEtcd, openFolders, showsEtcdFolder } from './etcd-folders.ts';
 import { etcdShimEnv, respondToShims } from './etcd-shim.ts';
 import { busyListenPorts, busyProxyPort, liveEndpointProblem } from './live-etcd.ts';
@@ -38,8 +38,10 @@ export interface FolderEvents {
   /** Gets the reason if a process that has already started turns out to use what is not the test's. */
   onRefused(reason: string): void;
   reportOnce(item: Qualifier): void;
-  /** Whether a warning has ended the test, so that no further etcd may open its folder. */
-  isEndedByWarning(): boolean;
+  /** Whether a blocker has ended the test, so that no further etcd may open its folder. */
+  isRefused(): boolean;
+  /** Resolves to whether a server outside the test listens on etcdctl's default port. */
+  isDefaultPortTaken(): Promise<boolean>;
 }
 
 export class FolderCheck {
@@ -61,11 +63,11 @@ export class FolderCheck {
   readonly #hasOldData = (folder: EtcdFolder): boolean => hasDataSince(folder, this.#startMs);
 
   /** `requestFolder` is a private folder of the run. Without that folder, calls of etcd are not observed. */
-  constructor(options: RunOptions, requestFolder: string | null, events: FolderEvents) {
+  constructor(options: RunOptions, requestFolder: string | null, records: DataRecords, events: FolderEvents) {
     this.#options = options;
     this.#requestFolder = requestFolder;
     this.#events = events;
-    this.#records = new DataRecords(options.members === null ? procfileLocation(options) : null);
+    this.#records = records;
   }
 
   /** Resolves to the process as it may start, or to the refusal. `isNew` is false if the run has the process already. */
@@ -81,7 +83,6 @@ export class FolderCheck {
     const isEtcd = (runsEtcdMember(command) || showsEtcdFolder(command)) && spec.isManual !== true;
     const refusal = isEtcd ? this.#use(spec, spec.cwd, await configuredFolders(spec), hasData) : null;
     if (refusal !== null) return err(refusal);
-    if (isIsolated && spec.endpoint === null) this.#warnOfDeclaredData(spec);
 
     const isExact = spec.inProcess !== undefined || (isEtcd && isLiteralEtcd(command));
     if (isExact) this.#settle(spec);
@@ -117,14 +118,25 @@ export class FolderCheck {
     }
 
     if (spec.ready.type === 'etcd' || nowMs - firstMs > observationMs) this.#settled.add(spec.name);
-    if (this.#options.isIsolated && spec.shareData !== true && spec.data?.isInStateDir !== true)
+    if (
+      this.#options.isIsolated &&
+      !sharesData(spec) &&
+      spec.data?.isInStateDir !== true &&
+      !this.#hasOwnContainers(process)
+    )
       this.#events.reportOnce(
         qualifier(
           'unseen-data',
           `${spec.entry}: cannot see where its etcd keeps its data, so the test may share it with clusterctl start: ` +
-            `if tests may change that data, ${consentAdvice(spec.entry)}`,
+            `if tests may change that data, ${consentAdvice(spec.entry)}, or ${ciRemedy}`,
         ),
       );
+  }
+
+  /** Whether the process runs containers that can write to nothing outside the state folder. */
+  #hasOwnContainers({ containers: { running } }: SupervisedProcess): boolean {
+    const isOwn = (folder: string): boolean => locateDataFolder(folder, stateDirOf(this.#options)).isInStateDir;
+    return running.length > 0 && running.every(({ volumes, folders }) => volumes.length === 0 && folders.every(isOwn));
   }
 
   #withShim(spec: ProcessSpec): ProcessSpec {
@@ -148,11 +160,12 @@ export class FolderCheck {
     const spec = this.#specs.get(name);
     if (spec === undefined || !runsEtcdMember(call.command) || helpFlag.test(call.command)) return true;
 
-    if ([...this.#specs.values()].every(({ endpoint }) => endpoint === null))
+    const hasNoMember = [...this.#specs.values()].every(({ endpoint }) => endpoint === null);
+    if (hasNoMember && !sharesAllData() && (await this.#events.isDefaultPortTaken()))
       this.#events.reportOnce(
         qualifier(
           'stray-etcdctl',
-          `${spec.entry} runs an etcd that the test does not know as a member, so etcdctl may reach your development etcd: ` +
+          `${spec.entry} runs an etcd that the test does not know as a member, so etcdctl would reach the server on port 2379: ` +
             `give its client URL as processes: { ${spec.entry}: { etcd: { endpoint: URL } } } in clusterctl.yaml`,
         ),
       );
@@ -163,7 +176,7 @@ export class FolderCheck {
     const refusal = busy === undefined ? this.#use(spec, call.cwd, folders, this.#hasOldData) : `${name}: ${busy}`;
     this.#settle(spec);
     if (refusal !== null) this.#events.onRefused(refusal);
-    return refusal === null && !this.#events.isEndedByWarning();
+    return refusal === null && !this.#events.isRefused();
   }
 
   /** Records the folders of `start`, or judges the folders of a test. Returns the refusal, if any. */
@@ -178,7 +191,7 @@ export class FolderCheck {
       // The list of known clusters has the data folders of generated members.
       if (this.#accepted.has(folder.path) || (spec.generated !== null && folder.flag === 'data-dir')) continue;
       if (!this.#options.isIsolated) {
-        this.#record(() => this.#records.setOwner(folder.path, 'start'));
+        this.#records.setUsedByStart(folder.path);
         continue;
       }
 
@@ -193,39 +206,17 @@ export class FolderCheck {
     return refusals.length === 0 ? null : refusals.join('\n');
   }
 
-  #judge({ name, entry, shareData }: ProcessSpec, cwd: string, folder: EtcdFolder, hadData: boolean): Notice | null {
-    if (shareData === true || locateDataFolder(folder.path, stateDirOf(this.#options)).isInStateDir) return null;
-    const owner = this.#records.ownerOf(folder.path, name);
-    // The user has deleted the development data, so the next test will find only what this test writes.
-    if (!hadData && owner !== 'unknown') this.#record(() => this.#records.setOwner(folder.path, 'test'));
-    return folderNotice({ ...folder, entry, cwd: realPath(cwd), owner: hadData ? owner : null });
-  }
-
-  #warnOfDeclaredData({ entry, data, shareData }: ProcessSpec): void {
-    if (data === undefined || data.isInStateDir || shareData === true) return;
-    this.#events.reportOnce(
-      qualifier(
-        'changes-data',
-        `${entry}: its data folder ${data.path} is outside the state folder, so the test changes it for good: ` +
-          `keep it below $CLUSTERCTL_STATE_DIR, or ${consentAdvice(entry)}`,
-      ),
-    );
+  #judge(spec: ProcessSpec, cwd: string, folder: EtcdFolder, hadData: boolean): Notice | null {
+    if (sharesData(spec) || locateDataFolder(folder.path, stateDirOf(this.#options)).isInStateDir) return null;
+    const owner = hadData ? this.#records.ownerOf(folder.path, spec.name) : null;
+    const refusal = folderNotice({ ...folder, entry: spec.entry, cwd: realPath(cwd), owner });
+    if (refusal === null) this.#records.claim(folder.path);
+    return refusal;
   }
 
   #settle({ name, generated }: ProcessSpec): void {
     this.#settled.add(name);
-    if (!this.#options.isIsolated && generated === null) this.#record(() => this.#records.setComplete(name));
-  }
-
-  /** A home that is full or read-only must not keep a run from starting. */
-  #record(write: () => void): void {
-    try {
-      write();
-    } catch (error) {
-      this.#events.reportOnce(
-        qualifier('not-saved', `cannot record the folders of etcd, so tests may not refuse them: ${messageOf(error)}`),
-      );
-    }
+    if (!this.#options.isIsolated && generated === null) this.#records.setComplete(name);
   }
 }
 
@@ -243,7 +234,6 @@ function hasData(folder: EtcdFolder): boolean {
   return dataIn(folder).length > 0;
 }
 
-/** Whether the folder had data at this time. On a file system without birth times, all data counts as old. */
 function hasDataSince(folder: EtcdFolder, timeMs: number): boolean {
-  return dataIn(folder).some((path) => tryOr(() => statSync(path).birthtimeMs, 0) < timeMs);
+  return dataIn(folder).some((path) => !isCreatedSince(path, timeMs));
 }

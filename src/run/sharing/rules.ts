@@ -2,14 +2,15 @@
  * Decides whether a test may use a data or WAL folder of etcd. Pure.
  *
  * Example: with `db: etcd --data-dir data`, `start` has stored the developer's keys in `data`. A test of that Procfile
- * is refused, because the test's `etcdctl del` would delete those keys. If `data` is a fixture that `start` has never opened, the
- * test runs with a warning. If `data` is empty, the test runs, and later tests may use what this test leaves there.
+ * is refused, because the test's `etcdctl del` would delete those keys. So is a test on a fixture that `start` has
+ * never opened. If `data` is empty, the test runs, and later tests may use what this test leaves there.
  */
 
 import { relative } from 'node:path';
 import type { Notice } from '../../base/notice.ts';
 import { isWithin } from '../../base/paths.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { ciRemedy } from './consent.ts';
 
 export interface EtcdFolder {
   /** The flag of etcd that names the folder. */
@@ -30,26 +31,21 @@ export interface FolderUse extends EtcdFolder {
   readonly owner: DataOwner | null;
 }
 
-/** The warning for an etcdctl that has no endpoints in a test without members. Such a call is not refused. */
-export const defaultAddressWarning =
-  'the test has no etcd member, so etcdctl uses its default address 127.0.0.1:2379, ' +
-  'which may be your development etcd: give etcdctl --endpoints';
+/** For an etcdctl that has no endpoints in a test without members. */
+export const defaultAddressRefusal =
+  'the test has no etcd member, so etcdctl would use its default address 127.0.0.1:2379, ' +
+  `which may be your development etcd: give etcdctl --endpoints, or ${ciRemedy}`;
 
 /** A shim can always be bypassed, and the test cannot see the bypass. */
 export const defaultPortHint =
   'a server outside the test listens on port 2379, and etcdctl reaches it if it is called by its path, in a login shell ' +
   'or through a task runner such as mise exec: give such calls --endpoints "$CLUSTERCTL_ENDPOINTS"';
 
-/** Returns a refusal, a warning, or null. Call this only for a folder to which the user has not consented. */
+/** Returns the refusal, or null. Call this only for a folder to which the user has not consented. */
 export function folderNotice({ entry, flag, path, cwd, owner }: FolderUse): Notice | null {
-  if (owner === null) return null;
+  if (owner === null || owner === 'test') return null;
   const folder = `its ${flag === 'data-dir' ? 'data' : 'WAL'} folder ${path}`;
-  if (owner === 'test' || owner === 'unknown')
-    return qualifier(
-      'changes-data',
-      `${entry}: ${folder} already has data, which the test uses and changes: ` +
-        `keep it below $CLUSTERCTL_STATE_DIR, or ${consentAdvice(entry)}`,
-    );
+  if (owner === 'unknown') return oldDataRefusal([entry], folder);
 
   const used =
     owner === 'start' ? 'clusterctl start has used' : 'clusterctl start has run this Procfile, and may have used';
@@ -57,13 +53,23 @@ export function folderNotice({ entry, flag, path, cwd, owner }: FolderUse): Noti
     `${entry}: ${used} ${folder}, so the test would change development data`,
     `  To give each test its own folder, write --${flag} ${perRunPath(path, cwd)}`,
     '  With that, clusterctl start keeps its folder. A config file expands no variable, so replace it by flags.',
-    `  To test on this data, ${consentAdvice(entry)}.`,
+    `  To test on this data, ${consentAdvice(entry)}, or ${ciRemedy}.`,
   ].join('\n');
 }
 
-/** Returns how to consent to the data of an entry, as the end of a sentence. */
-export function consentAdvice(entry: string): string {
-  return `set processes: { ${entry}: { shareData: true } } in clusterctl.yaml`;
+/** `what` names data that was there before the test, such as `its data folder /srv/db`. */
+export function oldDataRefusal(entries: readonly string[], what: string): Qualifier {
+  const lines = [
+    `${entries.join(', ')}: ${what} already has data, which the test would change`,
+    '  Keep the data below $CLUSTERCTL_STATE_DIR, which is new in each test, or delete it if nobody needs it.',
+    `  To test on this data, ${consentAdvice(...entries)}, or ${ciRemedy}.`,
+  ];
+  return qualifier('changes-data', lines.join('\n'));
+}
+
+/** Returns how to consent to the data of entries, as the end of a sentence. */
+export function consentAdvice(...entries: readonly string[]): string {
+  return `set processes: { ${entries.map((entry) => `${entry}: { shareData: true }`).join(', ')} } in clusterctl.yaml`;
 }
 
 /** Returns a shell word that means `path` under `start`, and a folder in the state folder in a test. */

@@ -1,10 +1,11 @@
 /**
- * The one check of what a test would share with development: what ran before a test is not the test's. The settings
- * `services` and `shareData` are the consent. Every run has this check, so no entry point can leave the check out.
+ * The one check of what a test would share with development: what ran before a test is not the test's. The setting
+ * `shareData` and CLUSTERCTL_SHARE_DATA are the consent. Every run has this check, so no entry point can leave the check out.
  *
  * | what                                  | is judged                          | in                    |
  * |---------------------------------------|------------------------------------|-----------------------|
  * | folders and ports of etcd             | before etcd opens them             | folder-check.ts       |
+ * | other database files and folders      | as soon as they are known          | database-check.ts     |
  * | stop commands, ports of ready checks  | before the process starts          | development-copies.ts |
  * | containers and their volumes          | while the client's request is held | container-check.ts    |
  * | addresses that the test reaches       | while the test runs                | call-watch.ts         |
@@ -12,9 +13,10 @@
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { isQualifier } from '../../base/notice.ts';
-import { endsTest, lenientPolicy, type Qualifier, qualifier, type WarningPolicy } from '../../base/qualifier.ts';
+import { endsTest, type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { answers } from '../../base/system/bind.ts';
+import { messageOf } from '../../base/thrown.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
@@ -23,6 +25,8 @@ import { namesIn } from '../../supervisor/small-files.ts';
 import { procfileLocation, type RunOptions, stateDirOf } from '../options.ts';
 import type { Report } from '../report.ts';
 import { ContainerCheck } from './container-check.ts';
+import { DataRecords } from './data-records.ts';
+import { DatabaseCheck } from './database-check.ts';
 import { askDevelopment, unknownHoldingsText } from './development.ts';
 import { DevelopmentCopies } from './development-copies.ts';
 import { FolderCheck } from './folder-check.ts';
@@ -36,13 +40,14 @@ export class SharingCheck implements TestSurroundings {
   readonly copies: DevelopmentCopies;
   readonly #isTest: boolean;
   readonly #report: Report;
-  readonly #policy: WarningPolicy;
   readonly #folders: FolderCheck;
+  readonly #records: DataRecords;
+  readonly #databases: DatabaseCheck;
   readonly #containers: ContainerCheck;
   /** The refusals of processes without autostart, by name. A refusal counts once the process starts. */
   readonly #postponed = new Map<string, string>();
   readonly #reported = new Set<string>();
-  #isEndedByWarning = false;
+  #isRefused = false;
   #isDefaultPortTaken: boolean | null = null;
   #ofLaterClusters: readonly string[] = [];
 
@@ -51,12 +56,27 @@ export class SharingCheck implements TestSurroundings {
     const procfile = options.members === null ? procfileLocation(options) : null;
     this.#isTest = options.isIsolated;
     this.#report = report;
-    this.#policy = options.warningPolicy ?? lenientPolicy;
     this.copies = new DevelopmentCopies(procfile);
-    this.#folders = new FolderCheck(options, requestFolder, {
+    const records = new DataRecords(procfile, (error) =>
+      this.reportOnce(
+        qualifier(
+          'not-saved',
+          `cannot record who has written to the data, so later tests may misjudge it: ${messageOf(error)}`,
+        ),
+      ),
+    );
+    if (this.#isTest) records.recall();
+    this.#records = records;
+    this.#databases = new DatabaseCheck(options, {
+      records,
+      isDeveloping: async () => (await askDevelopment(procfile)).some(({ isOfProject }) => isOfProject),
+      reportOnce: (item) => this.reportOnce(item),
+    });
+    this.#folders = new FolderCheck(options, requestFolder, records, {
+      isDefaultPortTaken: () => this.probeDefaultPort(),
       reportOnce: (item) => this.reportOnce(item),
       onRefused: (text) => this.onRefused(text),
-      isEndedByWarning: () => this.#isEndedByWarning,
+      isRefused: () => this.#isRefused,
     });
     this.#containers = new ContainerCheck({
       procfile,
@@ -64,8 +84,7 @@ export class SharingCheck implements TestSurroundings {
       isStateDirNew: options.isIsolated && namesIn(stateDirOf(options)).length === 0,
       services: () => services.declared,
       development: () => askDevelopment(procfile),
-      policy: this.#policy,
-      report: (item) => this.reportOnce(item),
+      oldDataRefusal: (spec, folders) => this.#databases.mountRefusal(spec, folders),
     });
   }
 
@@ -76,9 +95,20 @@ export class SharingCheck implements TestSurroundings {
   /** Call this with all processes of the run, before the processes get their variables. The first call precedes their start. */
   async survey(all: readonly ProcessSpec[]): Promise<void> {
     if (!this.#isTest) return;
-    if (all.some(({ endpoint }) => endpoint !== null))
-      this.#isDefaultPortTaken ??= await answers('127.0.0.1', defaultPort);
+    if (all.some(({ endpoint }) => endpoint !== null)) await this.probeDefaultPort();
     this.#ofLaterClusters = await ofLaterClusters(all);
+    this.#databases.survey(all);
+  }
+
+  /** Resolves to whether a server listened on etcdctl's default port at the first call. */
+  async probeDefaultPort(): Promise<boolean> {
+    this.#isDefaultPortTaken ??= await answers('127.0.0.1', defaultPort);
+    return this.#isDefaultPortTaken;
+  }
+
+  /** Refuses a test whose processes use a database of the user. */
+  async lookForDatabases(processes: readonly SupervisedProcess[]): Promise<void> {
+    if (this.#isTest && !this.#isRefused) await this.#databases.look(processes);
   }
 
   /** Resolves to the process as it may start, or to the refusal. `isNew` is false if the run has the process already. */
@@ -134,17 +164,20 @@ export class SharingCheck implements TestSurroundings {
     const silent = (await this.copies.runs).filter(({ holdings }) => holdings === 'silent');
     const unknown = unknownHoldingsText(silent);
     if (unknown !== null)
-      this.reportOnce(qualifier('reaches-development', `the test may reach development servers; ${unknown}`));
+      this.reportOnce(qualifier('unknown-development', `the test may reach development servers; ${unknown}`));
   }
 
-  /** Reports a warning or a hint, unless this run has reported the same text. */
+  /** Reports a qualifier, unless this run has reported the same text. */
   reportOnce(item: Qualifier): void {
-    this.#isEndedByWarning ||= endsTest(item, this.#policy);
+    this.#isRefused ||= this.#isTest && endsTest(item);
     if (!this.#reported.has(item.text)) this.#report(item);
     this.#reported.add(item.text);
   }
 
+  /** Call this when the processes have ended. */
   close(): void {
     this.#folders.close();
+    this.#databases.close();
+    this.#records.release();
   }
 }

@@ -4,12 +4,12 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import { testEndpointsVariable } from '../../etcd/member-endpoint.ts';
-import { effective } from '../../supervisor/env-file/merge.ts';
 import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import type { RunPlan } from '../plan.ts';
 import { processSettings } from '../process-settings.ts';
+import { sharesAllData } from './consent.ts';
 import { areAllAmong, endpointsEnv, followingEndpoints, pathWithEtcdctl } from './etcdctl-env.ts';
 import { addressesOf, defaultEndpointsOf, type EtcdctlFacts } from './run-addresses.ts';
 import { testFlagsEnv } from './test-flags.ts';
@@ -72,22 +72,8 @@ export function withTestEnv(
   const isOwn = (variable: string): boolean =>
     isOfService(variable, plan.services) || isSetByEntry(variable, process, spec, plan);
   const told = process.env[endpointsVariable] ?? members;
-  const isBypassed =
-    members !== '' &&
-    told === effective(plan.fileVariables)[endpointsVariable] &&
-    !isOwn(endpointsVariable) &&
-    !areAllAmong(told, addressesOf(all, {}, around.etcdctl));
-  if (isBypassed && process.endpoint === null)
-    around.reportOnce(
-      qualifier(
-        'bypassed-cluster',
-        `an env file sets ${endpointsVariable}, so processes that read it bypass the test's cluster: ` +
-          'remove it there, or move it into the setting env of the entries that need it',
-      ),
-    );
-
   // The ready check of a member asks that member.
-  const endpoints = process.endpoint?.url ?? (isBypassed ? null : chosenEndpoints(told, all, around.etcdctl));
+  const endpoints = process.endpoint?.url ?? chosenEndpoints(told, all, around.etcdctl);
   const added = etcdctlEnv(
     process.env,
     members === '' ? '' : (endpoints ?? defaultEndpointsOf(all, around.etcdctl)),
@@ -95,16 +81,42 @@ export function withTestEnv(
     around,
     isOwn,
   );
-  if (members !== '' && added['PATH'] === undefined)
+  if (members !== '' && added['PATH'] === undefined && around.etcdctl.isDefaultPortTaken && !sharesAllData())
     around.reportOnce(
       qualifier(
         'stray-etcdctl',
-        "a plain etcdctl does not reach the test's cluster: set TMPDIR to a folder from which programs may run",
+        "a plain etcdctl would reach the server on port 2379, and not the test's cluster: set TMPDIR to a folder from which programs may run",
       ),
     );
 
   const env = { ...process.env, ...testFlagsEnv(options), ...added };
   return { ...process, env, ...(process.readyEnv && { readyEnv: followingEndpoints(env, process.readyEnv) }) };
+}
+
+/**
+ * Whether the CLUSTERCTL_ENDPOINTS that all processes get, as from `.env`, leads this process out of the test. The caller then
+ * replaces the value, and this function has said so. A value that the entry sets itself stays.
+ */
+export function bypassesCluster(
+  process: ProcessSpec,
+  spec: Spec,
+  all: readonly ProcessSpec[],
+  plan: RunPlan,
+  around: TestSurroundings,
+): boolean {
+  const told = process.env[endpointsVariable] ?? '';
+  const isOwn = isOfService(endpointsVariable, plan.services) || isSetByEntry(endpointsVariable, process, spec, plan);
+  if (isOwn || areAllAmong(told, addressesOf(all, process.env, around.etcdctl))) return false;
+  around.reportOnce(replacedHint(endpointsVariable, told));
+  return true;
+}
+
+function replacedHint(variable: string, value: string): Qualifier {
+  return qualifier(
+    'replaced-endpoints',
+    `${variable}=${value.split(',').map((url) => shownUrl(url))} is not an address of the test, so the test's endpoints replace it: ` +
+      'if an entry listens there, give it the setting port',
+  );
 }
 
 /**
@@ -147,13 +159,7 @@ function announcedEndpointsEnv(
   const added = endpointsEnv(env, endpoints, addressesOf(all, env, around.etcdctl));
   const inherited = env['ETCDCTL_ENDPOINTS'];
   if (inherited && added['ETCDCTL_ENDPOINTS'] !== inherited && inherited !== env[testEndpointsVariable])
-    around.reportOnce(
-      qualifier(
-        'replaced-endpoints',
-        `ETCDCTL_ENDPOINTS=${inherited.split(',').map((url) => shownUrl(url))} is not an address of the test, so the test's endpoints replace it: ` +
-          'if an entry listens there, give it the setting port',
-      ),
-    );
+    around.reportOnce(replacedHint('ETCDCTL_ENDPOINTS', inherited));
   return added;
 }
 

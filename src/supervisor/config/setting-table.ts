@@ -71,7 +71,7 @@ const settingTable = {
   shareData: {
     schema: (from) =>
       from.flag(
-        'Whether tests may use and change its etcd data, or the volumes of its running container (default: false)',
+        "Whether tests may use and change its existing data, its running container, or that container's volumes (default: false)",
       ),
     reload: 'adjust',
   },

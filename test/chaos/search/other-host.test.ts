@@ -40,6 +40,6 @@ it('in CI, another machine is a warning, which with failOnWarnings ends the sear
     },
   });
   expect(warn.mock.calls).toEqual([
-    [expect.stringMatching(/^warning: not on this machine: other.invalid \(DATABASE_URL\)\./)],
+    [expect.stringMatching(/^blocker: not on this machine: other.invalid \(DATABASE_URL\)\./)],
   ]);
 });

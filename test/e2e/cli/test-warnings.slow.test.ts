@@ -35,49 +35,40 @@ function codesIn({ stdout }: Run): readonly string[] {
 beforeEach(() => write({ Procfile: 'web: exec sleep 1000' }));
 
 describe('a process that changes data outside the state folder', () => {
-  beforeEach(() =>
+  beforeEach(() => {
+    mkdirSync(join(place.cwd, 'kept'));
     write({
-      Procfile: 'store: mkdir -p kept; echo changed > kept/rows; exec sleep 1000',
+      'kept/old': 'row',
+      Procfile: 'store: echo changed > kept/rows; exec sleep 1000',
       'clusterctl.yaml': 'processes: { store: { data: kept } }',
       '.overmind.env': 'COLOUR=green',
       's.yaml': 'cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ wait: 1ms }]',
-    }),
-  );
-
-  it('does not start under test, although a harmless warning is accepted', async () => {
-    const { stderr } = await clusterctl(3, `test ${strict} --accept-warnings ignored-file touch ran`);
-    expect(stderr).toMatch(/--accept-warnings changes-data\n$/);
-    expect([exists('kept'), exists('ran')]).toEqual([false, false]);
+    });
   });
 
-  it.each(['run', 'explore'])('does not start under chaos %s, whose result has the warning', async (command) => {
-    const run = await clusterctl(3, `chaos ${command} s.yaml ${strict} --json`);
+  it('does not start under test, although its code and stack are accepted', async () => {
+    const { stderr } = await clusterctl(1, 'test --accept-warnings changes-data,stack touch ran');
+    expect(stderr).toContain('remove the cause of changes-data,');
+    expect([exists('kept/rows'), exists('ran')]).toEqual([false, false]);
+  });
+
+  it.each(['run', 'explore'])('does not start under chaos %s, whose result has the blocker', async (command) => {
+    const run = await clusterctl(3, `chaos ${command} s.yaml --json`);
     expect(codesIn(run)).toEqual(expect.arrayContaining(['ignored-file', 'changes-data']));
-    expect(exists('kept')).toBe(false);
+    expect(exists('kept/rows')).toBe(false);
   });
 
   it('does not start in a search of a piped Procfile, which gets a hint', async () => {
     const run = await clusterctl(3, `chaos explore -f - ${strict} --json`);
     expect(codesIn(run)).toEqual(expect.arrayContaining(['incomplete-scenario', 'changes-data']));
   });
-
-  it.each([`test ${strict} --accept-warnings stack true`, `chaos run s.yaml ${strict} --accept-warnings stack`])(
-    'runs under %s, with a hint',
-    async (line) => {
-      const { stderr } = await clusterctl(0, line);
-      expect(stderr.match(/hint: stack also accepts \S+/g)).toEqual(['hint: stack also accepts changes-data,']);
-      expect(exists('kept')).toBe(true);
-    },
-  );
 });
 
 it('a test does not start in the state folder of a running start', async () => {
   write({ Procfile: 'web: touch "$CLUSTERCTL_STATE_DIR/rows"; exec sleep 1000' });
   await clusterctl(0, 'start --detach');
-  const { stderr } = await clusterctl(3, `test ${strict} --state-dir .clusterctl touch ran`).finally(() =>
-    clusterctl(0, 'stop'),
-  );
-  expect(stderr).toMatch(/keeps its data in \S+ too: .*--accept-warnings other-run\n$/s);
+  const { stderr } = await clusterctl(1, 'test --state-dir .clusterctl touch ran').finally(() => clusterctl(0, 'stop'));
+  expect(stderr).toMatch(/keeps its data in \S+ too: .*remove the cause of other-run,/s);
   expect(exists('ran')).toBe(false);
 });
 
@@ -106,11 +97,7 @@ describe('a command within a test', () => {
 
   it('does not go on if its warning ends the test', async () => {
     // With an unknown format, etcdctl would print an error and connect to nothing.
-    const { stderr } = await clusterctl(
-      3,
-      `test ${strict}`,
-      `trap '' TERM; ${bin} etcdctl get a -w unknown 2> printed`,
-    );
+    const { stderr } = await clusterctl(1, 'test', `trap '' TERM; ${bin} etcdctl get a -w unknown 2> printed`);
     expect(stderr).toContain('remove the cause of default-endpoint,');
     expect(readFileSync(join(place.cwd, 'printed'), 'utf8')).not.toContain('unknown');
   });
@@ -175,12 +162,5 @@ steps: [{ run: "false" }]`,
     // Only the time is lacking.
     expect(JSON.parse(run.stdout.toString()).summary).not.toContain('failOnWarnings');
     expect(codesIn(run)).toEqual(expect.arrayContaining(['ignored-steps', 'out-of-reach']));
-  });
-
-  it('ends after its first run if the trials would change files', async () => {
-    write(web('echo row >> orders.db;'));
-    const run = await clusterctl(3, `chaos explore s.yaml ${strict} --json`);
-    expect(codesIn(run)).toContain('trials-change-data');
-    expect(readFileSync(join(place.cwd, 'orders.db'), 'utf8')).toBe('row\n');
   });
 });

@@ -87,11 +87,14 @@ async function expectRefusal(line: string, reason: string): Promise<void> {
   expect(existsSync(join(cwd, 'ran')), line).toBe(false);
 }
 
-/** With `--fail-on-warnings`, the warning with this code must end the test before its command or its step `touch ran`. */
+/** The blocker with this code must end the test before its command or its step `touch ran`. */
 async function expectEnd(line: string, code: string): Promise<void> {
   rmSync(join(cwd, 'ran'), { force: true });
-  const ended = await run(line.replace(/^clusterctl (?:test|chaos \w+)/, '$& --fail-on-warnings'));
-  expect(ended).toEqual({ code: 3, output: expect.stringContaining(`remove the cause of ${code},`) });
+  const ended = await run(line);
+  expect(ended).toEqual({
+    code: line.includes('chaos') ? 3 : 1,
+    output: expect.stringContaining(`remove the cause of ${code},`),
+  });
   expect(existsSync(join(cwd, 'ran')), line).toBe(false);
 }
 
@@ -136,43 +139,35 @@ it('a script that calls etcd by its path is refused before a dependent process o
   expect(await succeed('clusterctl test true')).toBe('');
 });
 
-it('a script that copies the development data runs, with a warning that its etcd is no member', async () => {
+it('a script that copies the development data runs', async () => {
   await developBehindScript('etcd');
   await succeed('clusterctl stop');
   write('Procfile', `copy: cp -R data copy && etcd --data-dir copy ${flags}`);
   write('clusterctl.yaml', 'processes: { copy: { ready: { log: ready to serve } } }');
-  expect(await succeed('clusterctl test true')).toMatch(/^[^\n]*does not know as a member[^\n]*$/);
-
-  write('Procfile', `copy: true && etcd --data-dir new ${flags}`);
-  await expectEnd('clusterctl test touch ran', 'stray-etcdctl');
-  expect(existsSync(join(cwd, 'new'))).toBe(false);
+  expect(await succeed('clusterctl test true')).toBe('');
 });
 
-it('a member whose files cannot be seen gets a warning', async () => {
+it('a member whose files cannot be seen is refused', async () => {
   write('Procfile', 'db: exec sleep 1000');
   write('clusterctl.yaml', `processes: { db: { ready: started, etcd: { endpoint: "${url}" } } }`);
-  expect(await succeed('clusterctl test true')).toContain('cannot see where its etcd keeps its data');
   await expectEnd('clusterctl test touch ran', 'unseen-data');
 });
 
-it('etcdctl in a test without members warns of its default address, unless it has --endpoints', async () => {
+it('etcdctl in a test without members is refused, unless it has --endpoints', async () => {
   write('Procfile', 'app: exec sleep 1000');
   // Neither `version` nor a command with an unknown format connects to anything.
   const steps = [
-    { etcdctl: 'version' },
     { etcdctl: `version --endpoints ${url}` },
-    {
-      run: 'set +e; clusterctl etcdctl get a -w unknown 2> default; clusterctl etcdctl get a -w unknown --endpoints x 2> named; :',
-    },
+    { run: 'clusterctl etcdctl get a -w unknown --endpoints x || :' },
   ];
   write('s.yaml', `cluster: { procfile: Procfile }\nsettle: 0s\nsteps:\n${stringify(steps)}`);
-  const output = await succeed('clusterctl chaos run s.yaml');
+  await succeed('clusterctl chaos run s.yaml');
 
-  expect(output.match(/s\.yaml:\d+(?=: warning: .*default address)/g), output).toEqual(['s.yaml:4']);
-  // The command in the script has handed its warning to the scenario.
-  expect(output.match(/^clusterctl: warning: .*default address/gm), output).toHaveLength(1);
-  for (const file of ['default', 'named']) expect(readFileSync(join(cwd, file), 'utf8')).not.toContain('warning');
-
+  write(
+    's.yaml',
+    'cluster: { procfile: Procfile }\nsteps: [{ run: clusterctl etcdctl get a -w unknown }, { run: touch ran }]',
+  );
+  await expectEnd('clusterctl chaos run s.yaml', 'default-endpoint');
   write('s.yaml', 'cluster: { procfile: Procfile }\nsteps: [{ etcdctl: version > ran }]');
   await expectEnd('clusterctl chaos run s.yaml', 'default-endpoint');
 });
@@ -274,6 +269,14 @@ describe('beside the development copies of its entries', () => {
     await development.check();
   });
 
+  it('a suspended start gets only the hint unknown-development', async () => {
+    await develop();
+    const { pid }: RunStatus = JSON.parse(await succeed('clusterctl status --json'));
+    process.kill(pid, 'SIGSTOP');
+    const output = await succeed('clusterctl test true').finally(() => process.kill(pid, 'SIGCONT'));
+    expect(output).toContain('hint: the test may reach development servers');
+  });
+
   it('a scenario is inconclusive if a probe or an expectation names development', async () => {
     const { web } = await develop();
     const reason = `reaches localhost:${web}, which is web of clusterctl start`;
@@ -293,19 +296,20 @@ describe('beside the development copies of its entries', () => {
     });
   });
 
-  it('a process that calls development makes a scenario inconclusive and a test warn, unless the called server is a service', async () => {
+  it('a process that calls development refuses each kind of test, unless the called server is a service', async () => {
     const { db } = await develop();
     const reason = `web reaches localhost:${db} (DB_URL), which is db of clusterctl start`;
     write('.env', `DB_URL=tcp://localhost:${db}`);
     scenario('');
     await expectRefusal('clusterctl chaos run s.yaml', reason);
     await expectRefusal('clusterctl chaos explore s.yaml --plan', reason);
-    expect(await succeed('clusterctl test true')).toContain(`warning: ${reason}`);
-    expect(await succeed('node library.mjs')).toContain(reason);
+    await expectRefusal('node library.mjs', reason);
+    await succeed('env CLUSTERCTL_SHARE_DATA=1 clusterctl test true');
+    await expectRefusal('env CLUSTERCTL_SHARE_DATA=1 clusterctl chaos run s.yaml', reason);
     await expectEnd('clusterctl test touch ran', 'reaches-development');
 
     write('.env', `DB_URL=tcp://localhost:${db}\nLAZY=1`);
-    expect(await succeed('clusterctl chaos run s.yaml')).toContain(`web may reach localhost:${db} (DB_URL)`);
+    await expectRefusal('clusterctl chaos run s.yaml', `web may reach localhost:${db} (DB_URL)`);
     await expectEnd('clusterctl chaos run s.yaml', 'reaches-development');
     write('.env', `DB_URL=tcp://localhost:${db}`);
     settings(undefined, undefined, 'services: { shared: { env: DB_URL } }');

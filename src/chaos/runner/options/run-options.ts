@@ -48,6 +48,7 @@ export function runOptionsOf(scenario: Scenario, file: string, flags: ClusterFla
     links: scenario.isFair || scenario.actions.some(({ atomic }) => atomic !== null),
     plannedFaults: faultsIn([...setup, ...steps]),
     ...(scenario.listsFileCalls && { disks: true }),
+    notData: scenario.explore.notData.map((path) => resolve(cwd, path)),
     application: app === null ? null : { ...app, cwd },
   };
 }

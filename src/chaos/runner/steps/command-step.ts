@@ -2,12 +2,13 @@
 
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { endsTest, lenientPolicy, qualifier } from '../../../base/qualifier.ts';
+import { qualifier } from '../../../base/qualifier.ts';
 import { ok, type Result } from '../../../base/result.ts';
 import { parseShell, type ShellCommand } from '../../../base/shell-syntax.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { bundledFolders } from '../../../run/bundled-folders.ts';
-import { defaultAddressWarning } from '../../../run/sharing/rules.ts';
+import { sharesAllData } from '../../../run/sharing/consent.ts';
+import { defaultAddressRefusal } from '../../../run/sharing/rules.ts';
 import { isOfService } from '../../../run/sharing/test-env.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import { endpointsValue, endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';
@@ -53,10 +54,10 @@ export async function runCommandStep(
   const hasEndpoints = endpointsFlag.test(ownWords);
   const usesService =
     !hasEndpoints && endpoints === '' && isOfService('ETCDCTL_ENDPOINTS', context.run.services.declared);
-  const warning =
-    hasEndpoints || usesService || endpoints !== '' ? null : qualifier('default-endpoint', defaultAddressWarning);
-  if (warning !== null && endsTest(warning, context.run.options.warningPolicy ?? lenientPolicy))
+  if (!hasEndpoints && !usesService && endpoints === '' && !sharesAllData()) {
+    const warning = qualifier('default-endpoint', defaultAddressRefusal);
     return { outcome: 'inconclusive', detail: 'etcdctl was not run', warning };
+  }
   const ran = await runCommand(context, script, task.withinMs, {
     ...env,
     // etcdctl refuses a flag if its variable is set as well.
@@ -67,7 +68,6 @@ export async function runCommandStep(
   const foundNoKey = ran.detail === silentSuccess && printsKeys(commands);
   const done = foundNoKey ? { ...ran, detail: `found no key, and ${silentSuccess}` } : ran;
   if (hasEndpoints || usesService) return done;
-  if (warning !== null) return { ...done, warning };
   if (done.outcome === 'passed' || task.on !== undefined) return done;
   const { minority } = sidesOf(await context.poll());
   const advice = `it may have asked ${minority.join(' or ')}, which is cut off: add on: majority to the step`;

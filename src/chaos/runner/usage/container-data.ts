@@ -18,13 +18,24 @@ export async function containerDataOf(
       const mayShare = shareData === true || !isExclusive({ type, name, isWritable: true }, options.procfile);
       return { process, type, name, ...(!mayShare && { isExclusive: true }) };
     };
-    return containers.known.flatMap(({ name, isAutoRemoved, volumes, folders }): readonly ContainerData[] => [
-      ...(isAutoRemoved ? [] : [{ process, type: 'container', name } as const]),
-      ...volumes.map((volume) => mounted('volume', volume)),
-      ...folders
-        .filter((folder) => !isWithin(realPath(stateDir), realPath(folder)))
-        .map((folder) => mounted('folder', folder)),
-    ]);
+    return containers.known.flatMap(
+      ({ name, isAutoRemoved, volumes, anonymousVolumes, folders }): readonly ContainerData[] => [
+        ...(isAutoRemoved
+          ? []
+          : [
+              {
+                process,
+                type: 'container',
+                name,
+                ...(anonymousVolumes.length > 0 && { hasVolumes: true as const }),
+              } as const,
+            ]),
+        ...volumes.map((volume) => mounted('volume', volume)),
+        ...folders
+          .filter((folder) => !isWithin(realPath(stateDir), realPath(folder)))
+          .map((folder) => mounted('folder', folder)),
+      ],
+    );
   });
 }
 
