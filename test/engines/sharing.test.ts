@@ -121,22 +121,22 @@ it.concurrent('a container with $PORT and the state folder runs beside developme
   await project.expectUnharmed();
 });
 
-it.concurrent('a container that was started by hand is taken over after a warning, beside start', async (test) => {
+it.concurrent('a container that was started by hand is taken over only with shareData, beside start', async (test) => {
   const other = { image: '@IMAGE', command: 'sleep 1000', stop_grace_period: '0s' };
   const files = { ...fixed, 'compose.yaml': compose({ cache, other }), Procfile: 'cache: docker compose up cache' };
   const project = await develop(test, files, 'docker compose up -d other');
-  await project.shell(`echo 'other: docker compose up other' > Procfile.test; echo '{}' > test.yaml`);
+  await project.shell(
+    `echo 'other: docker compose up other' > Procfile.test; echo 'processes: { other: { shareData: true } }' > test.yaml`,
+  );
 
   await project.shell(`echo 'processes: { other: { stop: docker compose down } }' > strict.yaml`);
-  const strict = await project.attempt('test --fail-on-warnings -f Procfile.test --config strict.yaml echo ran');
-  test.expect(strict).toMatch(/takes over the container.*--accept-warnings taken-over\nexit 3$/s);
+  const strict = await project.attempt('test -f Procfile.test --config strict.yaml echo ran');
+  test.expect(strict).toMatch(/would take over the container.*cause of taken-over,.*exit 1$/s);
   test.expect(strict).not.toMatch(/^ran$/m);
   await project.expectUnharmed();
 
   const output = await project.attempt('test -f Procfile.test --config test.yaml echo ran');
-  test
-    .expect(output)
-    .toMatch(/^clusterctl: warning: other: the test takes over the container \S+other.*\nran\nexit 0$/);
+  test.expect(output).toBe('ran\nexit 0');
   test.expect((await project.states()).sort()).toEqual(['exited', 'running']);
   test.expect(await project.shell('redis-cli -p @PORT get mine')).toBe('precious');
 });

@@ -128,9 +128,9 @@ describe('a search', () => {
     await succeed(search);
   }, 120_000);
 
-  it('gets only a hint for other files, and for a database of its own', async () => {
+  it('gets only the hint changed-files for other files, and for a database of its own', async () => {
     application(`fs.writeFileSync('openapi.json', '{}')`, `fs.appendFileSync('new.db', 'row')`);
-    expect(await succeed(plan)).toContain('"changed-files"');
+    expect(await succeed(plan)).toContain('hint: trials change new.db and openapi.json');
   });
 
   it('runs no trial beside an undeclared server, unless except lists it', async () => {
