@@ -27,6 +27,9 @@ const offlineEnv = {
   ...(process.platform === 'darwin' && { TMPDIR: realpathSync('/tmp') }),
 };
 
+// Most tests need a failover, but not etcd's seconds for it. Those of the default, of examples and of guides empty this variable.
+process.env['CLUSTERCTL_RECOVERY'] = 'fast';
+
 const common = {
   pool: sessionPool(wrapper),
   ...(wrapper && { env: offlineEnv }),

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=./chaos.schema.json
 # What it teaches: a cluster survives the loss of its leader. For a second or two nobody accepts writes, and clients have to try
 # again. Whatever was acknowledged before is still there afterwards, although the member that acknowledged it was gone.
-cluster: { recovery: etcd } # with the timeouts of real etcd; fast recovers sooner
 load: { puts: 50/s, gets: 50/s, watchers: 3 }
 steps:
   - repeat: 3

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=./chaos.schema.json
 # What it teaches: a leader that is cut off from the majority can acknowledge nothing any more. The others elect a new leader and go on.
 # An application that talks only to the old leader waits, so it should know all members.
-cluster: { recovery: etcd }
 load: { puts: 50/s, gets: 50/s, watchers: 3 }
 steps:
   - fault: partition --isolate leader

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=./chaos.schema.json
 # What it teaches: a link can fail in one direction only, and that is harder to survive than a clean cut. First the leader still sends but
 # hears nobody, so it has to step down by itself. Then one follower does not hear the leader, but must not disturb it.
-cluster: { recovery: etcd }
 load: { puts: 50/s, gets: 50/s, watchers: 3 }
 steps:
   - { fault: partition --leader-inbound }

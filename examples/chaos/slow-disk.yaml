@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=./chaos.schema.json
 # What it teaches: writes are as fast as the disks of a majority. A slow disk of one follower is not noticed; that of the leader can be, but
 # nothing gets lost. Bundled members only.
-cluster: { recovery: etcd }
 load: { puts: 50/s, gets: 50/s }
 steps:
   - { fault: disk follower --slow 300ms, for: 4s }

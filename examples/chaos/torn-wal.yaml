@@ -1,6 +1,5 @@
 # yaml-language-server: $schema=./chaos.schema.json
 # What it teaches: a crash can interrupt a write, so that the log ends with half a record. The member has to drop that half, and nothing else.
-cluster: { recovery: etcd }
 load: { puts: 100/s, gets: 50/s }
 steps:
   - repeat: 2

@@ -340,12 +340,6 @@ const table = {
     remedy: 'put the cluster under test first in the Procfile',
   },
 
-  recovery: {
-    level: 'hint',
-    isInWarnings: true,
-    meaning: '[`recovery`](recovery.md) is not set, so the members recover sooner than real etcd',
-    remedy: 'set it to `etcd` to test an application, or else to `fast`',
-  },
   'slow-start': {
     level: 'hint',
     isInWarnings: true,
@@ -496,7 +490,13 @@ export type QualifierCode = keyof typeof table;
 export const qualifierCodes = Object.keys(table) as readonly QualifierCode[]; // Object.keys() widens the codes to strings
 
 /** Earlier releases had these codes, so files may still accept them. No item has them. */
-export const retiredCodes = ['bypassed-cluster', 'stack-accepts-harm'] as const;
+export const retiredCodes = [
+  'bypassed-cluster',
+  'stack-accepts-harm',
+  'ignored-exit-code',
+  'gap-ended-by-heal',
+  'recovery',
+] as const;
 
 /** What a user may accept. No item has the code `stack`: that code stands for all rows with `isOfStack`. */
 export type AcceptedCode = QualifierCode | 'stack' | (typeof retiredCodes)[number];

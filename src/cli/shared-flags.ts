@@ -118,7 +118,7 @@ export const processFlags = {
 };
 
 const recoveryFlags = grouped('etcd', {
-  recovery: taking('MODE', valueFlag('Recovery from faults (default fast)', parseRecovery, oneOf(...recoveries))),
+  recovery: taking('MODE', valueFlag('Recovery from faults (default etcd)', parseRecovery, oneOf(...recoveries))),
 });
 
 /** The flags that override the `cluster` of a chaos scenario. */

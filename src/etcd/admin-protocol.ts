@@ -94,6 +94,8 @@ export type AdminRequest =
   | { readonly id: number; readonly op: 'move-leader'; readonly to: string }
   /** Begins or ends reports of Raft messages (`AdminMessage`) over this connection. They cost nothing while nobody asks for them. */
   | { readonly id: number; readonly op: 'messages'; readonly on: boolean }
+  /** The member's stop, which may have begun, ends streams and lock requests at once, whatever its `recovery`. */
+  | { readonly id: number; readonly op: 'stop-early' }
   /** Sends each of these peers a message that their transport counts and removes. This shows the effect of rules on an idle link. */
   | { readonly id: number; readonly op: 'probe'; readonly peers: readonly string[] };
 

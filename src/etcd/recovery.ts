@@ -4,7 +4,7 @@ import { err, ok, type Result } from '../base/result.ts';
 
 export const recoveries = ['etcd', 'fast'] as const;
 export type Recovery = (typeof recoveries)[number];
-export const defaultRecovery = 'fast';
+export const defaultRecovery = 'etcd';
 
 /** Passes the setting to a member. Real etcd ignores the variable. */
 export const recoveryVariable = 'CLUSTERCTL_RECOVERY';

@@ -5,7 +5,6 @@ import { withDeadline } from '../base/deadline.ts';
 import { pause } from '../base/pause.ts';
 import { timerMsMax } from '../base/ports.ts';
 import { err, ok } from '../base/result.ts';
-import { recoveryVariable } from '../etcd/recovery.ts';
 import { isAlive } from '../supervisor/containers/container.ts';
 import { containerAddresses } from '../supervisor/containers/container-addresses.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
@@ -67,7 +66,6 @@ export interface RunFaultsOptions {
   /** Writes a line into the log of a process, or of a member that runs elsewhere. */
   readonly note: FaultProcesses['note'];
   /** True for `test`, a scenario or the library, whose clients are not processes of the run. */
-  readonly isTest: boolean;
   /** Variables by which the commands of declared clusters find the run. */
   readonly variables: Readonly<Record<string, string>>;
   readonly onEvent: (event: RunEvent) => void;
@@ -86,7 +84,6 @@ export function newRunFaults({
   relay,
   remote,
   note,
-  isTest,
   variables,
   onEvent,
   prepareInjection,
@@ -153,11 +150,6 @@ export function newRunFaults({
     outsideServers,
     fileLosses: async (name, isGraceful) =>
       supervisor.processes.find(({ spec }) => spec.name === name)?.containers.lossesAtExit(isGraceful) ?? [],
-    mayTestApplication: () => isTest || supervisor.processes.some(({ spec }) => spec.endpoint === null),
-    membersWithDefaultRecovery: () =>
-      supervisor.processes.flatMap(({ spec: { name, adminSocket, env, command } }) =>
-        adminSocket === null || env[recoveryVariable] || command.includes(recoveryVariable) ? [] : [name],
-      ),
     participants: relay === null ? live : async () => relay.withCalls(await live(), tapped()),
     procedures: new Procedures(tools),
     random: { below: (bound) => randomInt(bound) },

@@ -25,10 +25,7 @@ export interface ClusterOptions {
   readonly etcd?: string | readonly string[];
   /** The version that bundled members behave like. The default is 3.6. */
   readonly etcdVersion?: '3.6' | '3.7';
-  /**
-   * How bundled members recover from faults. With `etcd`, clients get the timeouts and lost writes of real etcd: use it
-   * to test an application. `fast` (the default) recovers as soon as possible.
-   */
+  /** How bundled members recover from faults: `etcd` (the default) takes as long as real etcd, and `fast` recovers sooner. */
   readonly recovery?: 'etcd' | 'fast';
   /** etcd flags for all members, without dashes: `{ 'quota-backend-bytes': 8e9 }`. */
   readonly flags?: Readonly<Record<string, string | number | boolean>>;

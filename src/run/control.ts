@@ -154,10 +154,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     const done = await (command.value.type === 'list' ? execute() : requests.track(execute));
     if (!done.ok) return { ok: false, error: done.error };
     const restarted = 'env' in command.value ? done.value.faults.flatMap(({ targets }) => targets) : [];
-    const qualifiers = [
-      ...qualifiersOf('recovery', [done.value.note ?? []].flat()),
-      ...qualifiersOf('partial-fault', new Set(await run.unreachedVariables(restarted))),
-    ];
+    const qualifiers = qualifiersOf('partial-fault', new Set(await run.unreachedVariables(restarted)));
     const note = qualifiers.map(({ text }) => text).join('\n');
     return { ok: true, status: status(), fault: { ...done.value, ...(note !== '' && { note, qualifiers }) } };
   };

@@ -88,9 +88,12 @@ export class Resets {
     const late = pause(withinMs - spentMs, cancel.signal).then(() =>
       err<ResetProblem>({ code: 'timed-out', message: `not reset after ${withinMs} ms: ${progress.waitsFor}` }),
     );
-    const done = this.#resetUndisturbed(root, progress, cancel.signal).then(ok, (error: unknown) =>
-      err<ResetProblem>({ code: 'refused', message: `cannot reset the cluster: ${messageOf(error)}` }),
-    );
+    const work = () => this.#resetUndisturbed(root, progress, cancel.signal);
+    const done = this.#run.supervisor
+      .withEarlyStops(work)
+      .then(ok, (error: unknown) =>
+        err<ResetProblem>({ code: 'refused', message: `cannot reset the cluster: ${messageOf(error)}` }),
+      );
     return Promise.race([done, late]).finally(() => cancel.abort());
   }
 

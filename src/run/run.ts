@@ -164,6 +164,7 @@ export class Run {
         exitOnAny: options.exitOnAny,
         exitOnStop: options.exitOnStop && remote === null,
         stopSignal: this.#signalFor('SIGTERM'),
+        restartsEarly: !options.isIsolated,
       },
       this.#files,
       {
@@ -198,7 +199,6 @@ export class Run {
       relay: resources.relay,
       remote,
       note: (name, text) => this.#logs.note(name, text),
-      isTest: options.isIsolated,
       variables: options.isIsolated ? { [runVariable]: stateDirOf(options) } : {},
       onEvent: (event) => this.observer.record(event),
       prepareInjection: () => this.folders.prepareChange(),

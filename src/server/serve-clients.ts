@@ -92,9 +92,15 @@ export function serveClients(
       pages?.goAway();
       const isHopeless = () => !member.isQuorumConnected() || member.membership.isRemoved(member.memberId);
       const callsMs = member.requestTimeoutMs;
-      const waitsForAll = !context.config.shortcuts.stopsEarly && !member.membership.isRemoved(member.memberId);
+      const isLikeEtcd = !context.config.shortcuts.stopsEarly && !member.membership.isRemoved(member.memberId);
+      const waitsForAll = () => isLikeEtcd && context.admin?.stopsEarly !== true;
       // Lock requests need a moment to leave their queues.
-      const leaving = context.clock.after(waitsForAll ? callsMs - drainMs : drainMs, () => local.leaveLines());
+      const lastMs = context.clock.monotonicMs() + callsMs - drainMs;
+      let leaving = context.clock.after(drainMs, function leave() {
+        const leftMs = waitsForAll() ? lastMs - context.clock.monotonicMs() : 0;
+        if (leftMs > 0) leaving = context.clock.after(Math.min(leftMs, drainMs), leave);
+        else local.leaveLines();
+      });
       await port.drain({ graceMs: drainMs, callsMs, isHopeless, waitsForAll });
       leaving.cancel();
     },

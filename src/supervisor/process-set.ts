@@ -27,9 +27,16 @@ export class ProcessSet {
   #isBusy = false;
   readonly #create: (spec: ProcessSpec) => SupervisedProcess;
   readonly #stopSignal: Signal;
+  readonly #restartsEarly: boolean;
 
-  /** `stopSignal` requests a graceful exit. */
-  constructor(specs: readonly ProcessSpec[], create: (spec: ProcessSpec) => SupervisedProcess, stopSignal: Signal) {
+  /** `stopSignal` requests a graceful exit. With `restartsEarly`, `restart` lets members stop early. */
+  constructor(
+    specs: readonly ProcessSpec[],
+    create: (spec: ProcessSpec) => SupervisedProcess,
+    stopSignal: Signal,
+    restartsEarly = false,
+  ) {
+    this.#restartsEarly = restartsEarly;
     this.#create = create;
     this.#stopSignal = stopSignal;
     this.#all = specs.map(create);
@@ -100,6 +107,7 @@ export class ProcessSet {
     others: readonly SupervisedProcess[] = [],
     refused: Refused = new Map(),
   ): void {
+    if (this.#restartsEarly) for (const process of processes) process.stopEarly();
     this.#change(() => {
       const starting = others.filter(({ state }) => state.type !== 'running');
       const coming = namesOf([...processes, ...starting]);

@@ -31,6 +31,8 @@ export interface ExitPolicy {
   readonly exitOnStop: boolean;
   /** The signal that requests a graceful exit. */
   readonly stopSignal: Signal;
+  /** Bundled members stop early at a restart that is no fault. A test judges its restarts, and leaves this off. */
+  readonly restartsEarly?: boolean;
 }
 
 /** How a run ended. */
@@ -110,6 +112,7 @@ export class Supervisor {
     () => this.processes,
     (processes, superseded) => this.#commands.renew(processes, superseded),
   );
+  #earlyStops = 0;
   #keepAlive: NodeJS.Timeout | null = null;
 
   /** `log` returns the log channel of a spec, `files` are read on a reload, and `watcher` receives all events. */
@@ -128,7 +131,7 @@ export class Supervisor {
     this.#shims = new ClientShims(this.#runTag, (folder) => this.#guard.ownFolder(folder));
     this.#pipes.prepare(specs);
     const { stopSignal } = policy;
-    this.#processes = new ProcessSet(specs, (spec) => this.#create(spec), stopSignal);
+    this.#processes = new ProcessSet(specs, (spec) => this.#create(spec), stopSignal, policy.restartsEarly);
     this.#commands = new Commands({
       processes: this.#processes,
       files,
@@ -225,7 +228,20 @@ export class Supervisor {
     this.#changed();
   }
 
+  /** Until `work` has settled, bundled members that stop do so early. */
+  async withEarlyStops<T>(work: () => Promise<T>): Promise<T> {
+    this.#earlyStops++;
+    this.#hurryStops();
+    return work().finally(() => this.#earlyStops--);
+  }
+
+  #hurryStops(): void {
+    if (this.#earlyStops === 0) return;
+    for (const process of this.processes) if (process.state.type === 'stopping') process.stopEarly();
+  }
+
   #changed(): void {
+    this.#hurryStops();
     if (!this.#stopping && this.#watcher.mayStart?.() !== false) this.#processes.reconcile();
     this.#watcher.changed();
     if (!this.#running) return;
@@ -270,6 +286,7 @@ export class Supervisor {
 
   #signalAll(signal: Signal): void {
     this.#watches.close();
+    for (const process of this.processes) process.stopEarly();
     this.#processes.stop(this.processes, signal);
     for (const process of this.processes) void nameIfSlow(process);
     this.#finishIfOver();

@@ -161,7 +161,7 @@ const producers: Readonly<Record<string, string>> = {
   'e2e/cli/session.slow': 'dropped-option',
   'e2e/cli/test-warnings.slow':
     'bare-share partial-fault default-endpoint ignored-flag ignored-steps incomplete-scenario incomplete-evidence ' +
-    'unused-folder out-of-reach recovery',
+    'unused-folder out-of-reach',
   'e2e/faults/remote-faults.slow': 'member-returned',
   'e2e/library/warnings.slow': 'crash idle-cut fault-already-over',
   'e2e/run/harm.slow': 'trials-change-data changed-files undeclared-server',

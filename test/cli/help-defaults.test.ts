@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, expect, it } from 'vitest';
-import { recoveryOf } from '../../src/chaos/search/subject.ts';
 import { listAllCommands } from '../../src/cli/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
 import { forDefaultMs, outDefault } from '../../src/cli/commands/chaos-explore.ts';
@@ -17,13 +16,11 @@ import { defaultRecovery } from '../../src/etcd/recovery.ts';
 import { defaultRelease } from '../../src/etcd/releases.ts';
 import { isolatedRun } from '../../src/run/isolated.ts';
 import { procfileOf, type RunOptions, stateDirOf } from '../../src/run/options.ts';
-import type { RunPlan } from '../../src/run/plan.ts';
 import { withBasePort } from '../../src/run/planned-specs.ts';
 import { processSettings } from '../../src/run/process-settings.ts';
 import { readyTimeoutMs } from '../../src/run/ready.ts';
 import { emptyConfig } from '../../src/supervisor/config/settings.ts';
 import { languageOf } from '../../src/ui/tour/languages.ts';
-import { scenarioOf } from '../chaos/phases/faults/shop.ts';
 
 const root = realpathSync(join(import.meta.dirname, '../..'));
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'clusterctl-test-')));
@@ -55,13 +52,6 @@ const isTime = (ms: number) => (shown: string) => durationMs(shown) === ms;
 const settingsOf = (options: RunOptions) =>
   processSettings({ name: 'web', entry: 'web', instance: 1, port: null }, emptyConfig, options);
 
-/** Returns the recovery of a search on a Procfile with these commands. */
-function recoveryWith(...commands: readonly string[]): string {
-  const specs = commands.map((command) => ({ name: command, command, cluster: null }));
-  const plan = { planned: { specs }, environment: {} } as unknown as RunPlan; // only these fields decide
-  return recoveryOf(scenarioOf('load: false'), plan) ?? defaultRecovery;
-}
-
 /** By `COMMAND FLAG`, or else by `FLAG`. */
 const comparisons: Readonly<Record<string, Comparison>> = {
   procfile: (shown, options) => shown === procfileOf(options),
@@ -77,8 +67,6 @@ const comparisons: Readonly<Record<string, Comparison>> = {
   etcd: (shown) => shown === 'bundled' && bundledEtcd.startsWith(root),
   'etcd-version': (shown) => shown === defaultRelease.name,
   recovery: (shown) => shown === defaultRecovery,
-  'chaos explore recovery': (shown) =>
-    shown === `${recoveryWith('etcd', 'web')}; ${recoveryWith('etcd')} if no application`,
   'history-files': (shown, { history }) => shown === String(history?.files),
   'history-size': (shown, { history }) => shown === `${(history?.fileBytes ?? 0) / 2 ** 20}M`,
   'start deadline': isTime(readyTimeoutMs),

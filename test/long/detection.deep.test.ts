@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { chaosProject } from '../e2e/chaos/project.ts';
+import { chaosProject, defaultRecovery } from '../e2e/chaos/project.ts';
 
 const root = join(import.meta.dirname, '../..');
 const runs = 5;
@@ -24,7 +24,7 @@ it.for([
   ['held-read', 'read-one-early', staleRead],
   ['held-read', 'read-contexts-mixed-up', staleRead],
 ] as const)(`%s finds %s in at least ${findingsMin} of ${runs} runs`, async ([name, bug, story], test) => {
-  const { folder, start } = chaosProject(test, {});
+  const { folder, start } = chaosProject(test, {}, defaultRecovery);
   await execa(process.execPath, ['scripts/plant-bug.mjs', bug, join(folder, 'member')], { cwd: root });
   const file = join(root, 'examples/chaos/elections', `${name}.yaml`);
 

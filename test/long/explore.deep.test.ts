@@ -14,7 +14,11 @@ it.for(applications)('finds the bug of $name', { timeout: 900_000 }, async ({ na
     skip(`needs ${needs.join(' or ')}`);
   const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-explore-'));
   const chaos = (twin: string, ...words: string[]) =>
-    execa(bin, ['chaos', ...words, '--report', `evidence-${twin}`], { cwd, env: { APP: twin }, reject: false });
+    execa(bin, ['chaos', ...words, '--report', `evidence-${twin}`], {
+      cwd,
+      env: { APP: twin, CLUSTERCTL_RECOVERY: '' },
+      reject: false,
+    });
   const search = chaos('buggy', 'explore', join(scenarioOf(name), '../explore.yaml'), '--seed', '1', '--for', '5m');
   let file = '';
   for await (const line of search) {

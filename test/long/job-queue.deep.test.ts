@@ -19,7 +19,7 @@ it.each([
   const { exitCode, all } = await execa(join(root, 'bin/clusterctl'), words, {
     all: true,
     reject: false,
-    env: { QUEUE: queue },
+    env: { QUEUE: queue, CLUSTERCTL_RECOVERY: '' },
   });
   expect(all).toMatch(finding);
   expect(exitCode).toBe(code);

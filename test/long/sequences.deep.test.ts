@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { sequenceNames } from '../../src/chaos/scenario/sequence-table.ts';
-import { chaosProject } from '../e2e/chaos/project.ts';
+import { chaosProject, defaultRecovery } from '../e2e/chaos/project.ts';
 
 const root = join(import.meta.dirname, '../..');
 const sequence = (name: string) => join(root, 'examples/chaos/elections', `${name}.yaml`);
@@ -17,17 +17,17 @@ const namesFor = (etcd: string) => sequenceNames.filter((name) => name !== 'held
 it.for(etcds.flatMap((etcd) => namesFor(etcd).map((name) => [name, etcd] as const)))(
   'reaches %s on %s',
   async ([name, etcd], test) => {
-    await chaosProject(test, {}).chaos(`run ${sequence(name)} --etcd ${etcd}`, 0);
+    await chaosProject(test, {}, defaultRecovery).chaos(`run ${sequence(name)} --etcd ${etcd}`, 0);
   },
 );
 
 it('passes long-tail, because the voter refuses', async (test) => {
-  const output = await chaosProject(test, {}).chaos(`run ${sequence('long-tail')}`, 0);
+  const output = await chaosProject(test, {}, defaultRecovery).chaos(`run ${sequence('long-tail')}`, 0);
   expect(output).toMatch(/did not elect.*sequence: reached/s);
 });
 
 it('cut-off-removals gets both removals past the check of connections, so that Raft ignores the second', async (test) => {
-  const { folder, chaos } = chaosProject(test, {});
+  const { folder, chaos } = chaosProject(test, {}, defaultRecovery);
   await chaos(`run ${sequence('cut-off-removals')} --report evidence`, 0);
 
   const logs = join(folder, 'evidence/logs');

@@ -19,7 +19,10 @@ export async function runPage(page: string, env: NodeJS.ProcessEnv = {}, files: 
     const own = { PATH: `${root}/bin:${process.env['PATH']}`, XDG_RUNTIME_DIR: parent, XDG_STATE_HOME: parent, TMPDIR };
     const text = readFileSync(join(root, page), 'utf8');
     writeFileSync(join(cwd, 'page.md'), await withFreePorts(text));
-    await execa('node', [join(root, 'test/manual/run-page.mjs'), 'page.md'], { cwd, env: { ...env, ...own } });
+    await execa('node', [join(root, 'test/manual/run-page.mjs'), 'page.md'], {
+      cwd,
+      env: { CLUSTERCTL_RECOVERY: '', ...env, ...own },
+    });
   } finally {
     rmSync(parent, { recursive: true, force: true });
   }

@@ -54,7 +54,7 @@ export async function getsItsVerdict(
     skip(`needs ${needs.join(' or ')}`);
   const report = mkdtempSync(join(tmpdir(), 'clusterctl-twin-'));
   const words = ['chaos', 'run', scenarioOf(name), '--json', '--etcd', etcd, '--report', report];
-  const options = { reject: false, env: { APP: twin, CLUSTERCTL_TAP: tap } };
+  const options = { reject: false, env: { APP: twin, CLUSTERCTL_TAP: tap, CLUSTERCTL_RECOVERY: '' } };
   const { stdout, stderr, exitCode } = await execa(join(root, 'bin/clusterctl'), words, options);
   const results: readonly ScenarioResult[] = stdout === '' ? [] : JSON.parse(stdout).scenarios;
   const causes = results.flatMap(causesOf).map((one) => `${one.name}: ${one.detail}`);

@@ -27,7 +27,10 @@ export async function passes(name: string, etcd: string): Promise<void> {
     etcd,
     '--fail-on-warnings',
   ];
-  const { stdout, stderr, exitCode } = await execa(`${root}/bin/clusterctl`, args, { reject: false });
+  const { stdout, stderr, exitCode } = await execa(`${root}/bin/clusterctl`, args, {
+    reject: false,
+    env: { CLUSTERCTL_RECOVERY: '' },
+  });
   const scenarios: readonly ScenarioResult[] = stdout === '' ? [] : JSON.parse(stdout).scenarios;
   const bad = scenarios.flatMap(({ steps, checks }) => [...steps, ...checks]).filter((one) => one.outcome !== 'passed');
   // CI keeps no evidence, and shortens a long diff. It tells an inconclusive run from a failed one by the exit code.

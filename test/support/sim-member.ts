@@ -45,7 +45,7 @@ export async function simConfig(flags: readonly string[]): Promise<EtcdConfig> {
   const command = await parseCommand({
     program: 'etcd',
     args: ['--name=one', '--data-dir=/data', `--initial-cluster=${initialCluster}`, ...flags],
-    environment: {},
+    environment: { CLUSTERCTL_RECOVERY: 'fast' },
     readFile: () => '',
   });
   if (command.type !== 'run') throw new Error(`not a configuration: ${JSON.stringify(command)}`);

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../chaos.schema.json
-cluster: { members: 3, recovery: etcd }
+cluster: { members: 3 }
 settle: 0s
 expect: { oneLeader: per-term }
 steps:

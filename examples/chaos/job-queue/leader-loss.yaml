@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../chaos.schema.json
 # What it teaches: how to test an application of your own. It runs beside a cluster that loses its leader, and a command of yours says
 # whether the application has kept its promises. Its README.md tells the story.
-cluster: { members: 3, recovery: etcd }
+cluster: { members: 3 }
 run: node shop.js "./${QUEUE:-queue.js}"
 load: false # the application is load enough
 steps:

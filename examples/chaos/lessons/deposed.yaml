@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../chaos.schema.json
 # The lesson of `chaos watch deposed`. Each sentence is shown with the state at the end of its step.
-cluster: { members: 3, recovery: etcd }
+cluster: { members: 3 }
 load: false
 settle: 0s
 expect: { oneLeader: per-term }

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../chaos.schema.json
 # What it teaches: a write without an answer may have happened. Before a client repeats it, it must find out.
-cluster: { members: 1, recovery: etcd }
+cluster: { members: 1 }
 setup: [{ etcdctl: put balance 100 }]
 run:
   command: node ${APP:-buggy}.mjs # APP=fixed runs the twin without the bug

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../chaos.schema.json
 # How the application starts, and what must hold. `clusterctl chaos explore explore.yaml` finds the fault.
-cluster: { members: 1, recovery: etcd }
+cluster: { members: 1 }
 setup: [{ etcdctl: put price 10 }]
 run:
   command: node ${APP:-buggy}.mjs # APP=fixed runs the twin without the bug

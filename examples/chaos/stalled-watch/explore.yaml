@@ -1,6 +1,5 @@
 # yaml-language-server: $schema=../chaos.schema.json
 # How the application starts, and what must hold. `clusterctl chaos explore explore.yaml` finds the fault.
-cluster: { recovery: etcd }
 setup: [{ etcdctl: put colour red }]
 run:
   command: node ${APP:-buggy}.mjs # APP=fixed runs the twin without the bug

@@ -1,6 +1,5 @@
 # yaml-language-server: $schema=../chaos.schema.json
 # What it teaches: a member that is cut off from its peers keeps its watches open, and sends them nothing. Ask it to have a leader.
-cluster: { recovery: etcd }
 setup: [{ etcdctl: put colour red }]
 run:
   command: node ${APP:-buggy}.mjs # APP=fixed runs the twin without the bug

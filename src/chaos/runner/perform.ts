@@ -373,8 +373,6 @@ class ScenarioRun {
     if (this.#context.faults.periods.length === 0)
       for (const text of unusedFolderWarnings(this.#run, this.#stateDir)) this.#context.qualify('unused-folder', text);
     for (const text of this.#run.remote?.faults.returns ?? []) this.#context.qualify('member-returned', text, 0);
-    const { note } = this.#run.faults;
-    if (note !== null) this.#context.qualify('recovery', note);
   }
 
   async #runSteps(): Promise<void> {

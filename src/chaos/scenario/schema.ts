@@ -343,7 +343,7 @@ const clusterSchema = z.strictObject(
     recovery: z
       .enum(recoveries, { error: recoveryExpected })
       .optional()
-      .describe('Whether bundled members recover from faults like etcd, or sooner (default fast); --recovery wins'),
+      .describe('Whether bundled members recover from faults like etcd, or sooner (default etcd); --recovery wins'),
     flags: z
       .record(
         z.string().regex(/^[a-z][a-z0-9-]*$/, {

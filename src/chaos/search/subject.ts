@@ -7,11 +7,9 @@ import { descriptorOf } from '../../base/files/piped-files.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { recoveryIn } from '../../etcd/recovery.ts';
 import { formatMs } from '../../faults/model/words.ts';
 import type { RunPlan } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
-import { runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/options/run-options.ts';
 import { polledProcesses } from '../runner/probes/ready-probes.ts';
 import { givenAnswers, mergedAnswers } from '../scenario/answers.ts';
@@ -71,7 +69,7 @@ export function completed(given: Subject, plan: RunPlan | null): Result<Subject,
     members: flags.members,
     etcd: flags.etcd,
     etcdVersion: flags['etcd-version'],
-    recovery: flags.recovery ?? (plan && recoveryOf(scenario, plan)),
+    recovery: flags.recovery,
   };
   if ((flags.etcd ?? 'bundled') !== 'bundled' && document.has('cluster')) document.deleteIn(['cluster', 'etcdVersion']);
   for (const [key, value] of Object.entries(ofFlags))
@@ -88,16 +86,6 @@ export function completed(given: Subject, plan: RunPlan | null): Result<Subject,
   const text = document.toString(layout);
   const parsed = parseScenario(file, text);
   return parsed.ok ? ok({ ...given, text, scenario: parsed.value }) : err(parsed.error.map(formatProblem));
-}
-
-/** An application must survive etcd's slower recovery, unless the user has chosen otherwise. Null changes nothing. */
-export function recoveryOf({ load }: Scenario, { planned: { specs }, environment }: RunPlan): 'etcd' | null {
-  const members = specs.filter(({ cluster, command }) => cluster !== null || runsEtcdMember(command));
-  const hasApplication = specs.length > members.length || (load.type !== 'none' && load.type !== 'plan');
-  // A script may start the member.
-  const hasEtcd = members.length > 0 || specs.some(({ name }) => name.includes('etcd'));
-  const chosen = recoveryIn(environment);
-  return hasEtcd && hasApplication && chosen.ok && chosen.value !== 'fast' ? 'etcd' : null;
 }
 
 /** These probes only refer to the ready checks, so that no value of a process's environment gets into a scenario. */

@@ -87,7 +87,6 @@ const ownFlags = {
     seed: runFlags.seed,
     ...warningFlags,
   }),
-  recovery: { ...scenarioFlags.recovery, summary: 'Recovery from faults (default etcd; fast if no application)' },
   // These flags are known only to be refused with the reason.
   ...unlisted(remoteFlags),
   ...grouped('Output', {

@@ -39,10 +39,6 @@ export class FaultController {
     this.#injector = new Injector(options, this.#active, this.#admission, this.#healer);
   }
 
-  get note(): Injector['note'] {
-    return this.#injector.note;
-  }
-
   get dataLoss(): Admission['dataLoss'] {
     return this.#admission.dataLoss;
   }

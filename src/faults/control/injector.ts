@@ -7,7 +7,6 @@ import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { type Applied, type FaultReport, firstFailure, type Outcome, success, type Trigger } from '../model/tools.ts';
 import { nestedFault } from '../planning/parse.ts';
 import type { FaultPlan } from '../planning/plan.ts';
-import { dependsOnRecovery, recoveryNote } from '../planning/recovery-note.ts';
 import { carrierOf, type Injection } from '../table.ts';
 import type { ActiveFault, ActiveFaults } from './active-faults.ts';
 import type { Admission } from './admission.ts';
@@ -27,8 +26,6 @@ const earlyMs = 500;
 const pollMs = 250;
 
 export class Injector {
-  /** The `note` of any fault so far, or null. */
-  note: string | null = null;
   /** What has come of the faults that defer another fault, by their ids. */
   readonly firings = new Map<string, Promise<Result<string, string>>>();
   readonly #options: FaultOptions;
@@ -59,12 +56,8 @@ export class Injector {
       if (begun.value.length > 1) await this.#healer.heal(all.map(({ facts }) => facts.id));
       return outcome;
     }
-    const members = this.#options.membersWithDefaultRecovery?.() ?? [];
-    const isMilder =
-      this.#options.mayTestApplication?.() === true && all.some(({ plan }) => dependsOnRecovery(plan, members));
-    if (isMilder) this.note = recoveryNote;
     const reports = outcomes.flatMap((done) => (done.ok ? (done.value ?? []) : []));
-    return ok({ ...replyOf(faults, reports, this.#options), ...(isMilder && { note: recoveryNote }) });
+    return ok(replyOf(faults, reports, this.#options));
   }
 
   async #begin(plan: FaultPlan, request: Injection): Promise<Result<Begun, string>> {

@@ -20,10 +20,6 @@ export interface FaultOptions extends FaultTools {
   readonly outsideServers?: OutsideServers;
   /** Resolves to what the containers of a process lose if the process exits now. */
   fileLosses?(name: string, isGraceful: boolean): Promise<readonly FileLoss[]>;
-  /** Returns the bundled members for which the user has chosen no recovery. */
-  membersWithDefaultRecovery?(): readonly string[];
-  /** False if the run has only etcd members and is not a test, so that advice about the members' recovery would not apply. */
-  readonly mayTestApplication?: () => boolean;
   /** Returns the running processes and the current leader of each cluster. */
   participants(): Promise<readonly LiveParticipant[]>;
   readonly random: Random;

@@ -21,7 +21,7 @@ export const usageText = `Usage:
     Behave like this release of etcd (default: $${releaseVariable}, or else 3.6). Real etcd has no such flag.
 
   ${recoveryVariable}=${recoveries.join('|')} etcd [flags]
-    Recover from faults like etcd, or sooner (default: fast). Real etcd ignores this variable.
+    Recover from faults like etcd, or sooner (default: etcd). Real etcd ignores this variable.
 
   etcd --config-file
     Path to the server configuration file: all other flags and environment variables are then ignored.

@@ -45,7 +45,7 @@ export interface DrainLimits {
   /** Returns whether no call can succeed any more. Asked after `graceMs`. */
   readonly isHopeless: () => boolean;
   /** Whether every call gets `callsMs`, even a stream or a hopeless one. */
-  readonly waitsForAll?: boolean;
+  readonly waitsForAll?: () => boolean;
 }
 
 export interface ClientPort {
@@ -181,7 +181,7 @@ class SniffingPort implements ClientPort {
   }
 
   #isWorthWaiting(waitedMs: number, { graceMs, callsMs, isHopeless, waitsForAll }: DrainLimits): boolean {
-    if (waitsForAll === true && waitedMs < callsMs && this.#options.grpc.hasCalls) return true;
+    if (waitsForAll?.() === true && waitedMs < callsMs && this.#options.grpc.hasCalls) return true;
     const connections = [...this.#open.values()].filter((kind) => kind instanceof Http2Connection);
     const isAnswering = this.#options.grpc.isAnswering || connections.some((connection) => connection.isAnswering);
     if (waitedMs >= graceMs) return isAnswering && waitedMs < callsMs && !isHopeless();

@@ -206,7 +206,7 @@ export const configSchema = z
       recovery: z
         .enum(recoveries, { error: recoveryExpected })
         .optional()
-        .describe('Whether bundled members recover from faults like etcd, or sooner (default: fast); --recovery wins'),
+        .describe('Whether bundled members recover from faults like etcd, or sooner (default: etcd); --recovery wins'),
       defaults: defaultsSchema.transform(toSettings).optional().describe('For all processes that say nothing else'),
       processes: z
         .record(z.string(), processSchema.transform(toSettings), {

@@ -8,6 +8,7 @@ import { containerAddresses } from '../containers/container-addresses.ts';
 import { ProcessContainers } from '../containers/process-containers.ts';
 import type { StopTimeout } from '../containers/stop-timeouts.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
+import { askMember } from '../etcd/admin-client.ts';
 import { isFailureNote, requestedExitNote } from '../history/exit-notes.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import type { Address } from '../participant.ts';
@@ -33,6 +34,8 @@ import type { Wish } from './wish.ts';
 const surveyIntervalMs = 20;
 /** How long a leader may survive SIGKILL before it is given up. */
 const lastMs = 1_000;
+
+const stopEarlyTimeoutMs = 1_000;
 
 export class SupervisedProcess {
   /** What is still to be done with it. `start` and `stop` fulfil a wish, and `kill` cancels it. */
@@ -60,6 +63,8 @@ export class SupervisedProcess {
   #priorListeners: readonly PriorListener[] = [];
   #priorLookup: Promise<unknown> | null = null;
   #starts = 0;
+  /** The last instance that was asked to stop early. */
+  #hurried = 0;
   /** The number of the last instance that has been ready. */
   #lastReady = 0;
   #startedAt: Date | null = null;
@@ -238,6 +243,17 @@ export class SupervisedProcess {
   restart(signal: Signal, turn?: Promise<unknown>): void {
     this.#restarts.forget();
     this.#end('restart', signal, turn);
+  }
+
+  /**
+   * Asks a bundled member not to wait for its clients' streams when it stops, as etcd would for 7 s. The request may
+   * arrive after the stop signal. Call this only if this instance is about to stop, and no test judges that stop.
+   */
+  stopEarly(): void {
+    const { adminSocket } = this.#spec;
+    if (adminSocket === null || this.isDown || this.#hurried === this.#starts) return;
+    this.#hurried = this.#starts;
+    void askMember(adminSocket, { op: 'stop-early' }, stopEarlyTimeoutMs);
   }
 
   #end(type: 'stop' | 'restart', signal: Signal, turn: Promise<unknown> | undefined): void {

@@ -31,7 +31,7 @@ it.each([
   ['a warning and failOnWarnings', noEffect, strict, 'inconclusive'],
   ['an accepted warning', noEffect, { ...strict, acceptWarnings: ['no-effect'] }, 'passed'],
   ['another accepted code', noEffect, { ...strict, acceptWarnings: ['crash'] }, 'inconclusive'],
-  ['a hint and failOnWarnings', qualifier('recovery', ''), strict, 'passed'],
+  ['a hint and failOnWarnings', qualifier('slow-start', ''), strict, 'passed'],
   ['a blocker', qualifier('not-covered', ''), lenientPolicy, 'inconclusive'],
 ] as const)('a pass with %s', (_, item, policy, outcome) => {
   const result = qualified(resultWith('passed'), [item], policy);
@@ -44,7 +44,7 @@ it('a failure stays one', () => {
 });
 
 it('the field warnings keeps the released hints, and gets no new one', () => {
-  const items = [noEffect, qualifier('recovery', 'slower'), qualifier('caveat', 'new')];
+  const items = [noEffect, qualifier('slow-start', 'slower'), qualifier('caveat', 'new')];
   expect(qualified(resultWith('passed'), items, strict).warnings).toEqual(['s.yaml:3: nothing was hit', 'slower']);
 });
 

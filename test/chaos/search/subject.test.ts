@@ -13,9 +13,8 @@ function subjectOf(text: string) {
 }
 
 it.each([
-  ['run: ./shop', 'etcd'],
+  ['run: ./shop', null],
   ['run: ./shop\ncluster: { recovery: fast }', 'fast'],
-  ['cluster: { members: 3 }', null],
 ])('a search of %j writes the recovery %s into its scenarios', async (text, recovery) => {
   const given = subjectOf(text);
   const subject = completed(given, await quietPlan(given, given.flags));

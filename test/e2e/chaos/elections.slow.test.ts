@@ -1,19 +1,19 @@
 /** Correct members pass two election sequences. The deep tests `sequences` and `detection` have the others, and planted bugs. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { chaosProject } from './project.ts';
+import { chaosProject, defaultRecovery } from './project.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const sequence = (name: string) => join(root, 'examples/chaos/elections', `${name}.yaml`);
 
 it('passes laggard, because the voter refuses', async (test) => {
-  expect(await chaosProject(test, {}).chaos(`run ${sequence('laggard')}`, 0)).toMatch(
+  expect(await chaosProject(test, {}, defaultRecovery).chaos(`run ${sequence('laggard')}`, 0)).toMatch(
     /did not elect.*sequence: reached/s,
   );
 });
 
 it('passes held-read', async (test) => {
-  const output = await chaosProject(test, {}).chaos(`run ${sequence('held-read')} --discard-data`, 0);
+  const output = await chaosProject(test, {}, defaultRecovery).chaos(`run ${sequence('held-read')} --discard-data`, 0);
   expect(output).toContain('sequence: reached');
 });
 

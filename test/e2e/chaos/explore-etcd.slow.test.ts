@@ -28,7 +28,7 @@ function project(run: string, explore: string) {
     `cluster: { members: 1 }\nload: false\nsettle: 0s\nrun: ${run}\nexplore: ${explore}\n`,
   );
   const chaos = (...words: string[]) =>
-    execa(bin, ['chaos', ...words], { cwd, env: { TMPDIR: folder }, reject: false });
+    execa(bin, ['chaos', ...words], { cwd, env: { TMPDIR: folder, CLUSTERCTL_RECOVERY: '' }, reject: false });
   const search = async (...flags: string[]): Promise<Exploration> =>
     JSON.parse((await chaos('explore', 'app.yaml', '--json', '--jobs', '1', ...flags)).stdout);
   return { cwd, chaos, search };

@@ -7,6 +7,9 @@ import { Run } from '../supervisor-harness.ts';
 
 const bin = join(import.meta.dirname, '../../../bin/clusterctl');
 
+/** The variables of a project whose members recover as they do for users. */
+export const defaultRecovery = { CLUSTERCTL_RECOVERY: '' };
+
 export function chaosProject(
   { onTestFinished }: TestContext,
   files: Readonly<Record<string, string>>,

@@ -124,14 +124,6 @@ it('a report that cannot be written is the hint incomplete-evidence, and an empt
   expect(codesIn(run)).toEqual(['unused-folder']);
 });
 
-it('the reply to a fault has the code of its note', async () => {
-  const { stdout } = await clusterctl(0, 'test --members 1', `${bin} fault pause etcd1 --json`);
-  expect(JSON.parse(stdout.toString())).toMatchObject({
-    note: expect.stringContaining('real etcd'),
-    qualifiers: [{ code: 'recovery' }],
-  });
-});
-
 it('--members beside a Procfile names -f, in test and in start', async () => {
   const hint = /hint: --members starts only a cluster, so Procfile is not used: add -f Procfile/g;
   expect((await clusterctl(0, `test ${strict} --members 1 true`)).stderr.match(hint)).toHaveLength(1);

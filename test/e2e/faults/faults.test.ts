@@ -219,7 +219,7 @@ describe('clusterctl fault', () => {
 
   it('says what has happened, as text or as JSON, and what is active', async () => {
     const cut = await cli('fault', 'partition', '--isolate', 'leader');
-    expect([cut.code, cut.stderr]).toEqual([0, expect.stringMatching(/^clusterctl: real etcd recovers .*\n$/)]);
+    expect([cut.code, cut.stderr]).toEqual([0, '']);
     expect(cut.stdout).toMatch(/^f\d+: etcd\d is cut off from etcd\d, etcd\d \(after \d+ ms\)\n$/);
     const paused = await cli('fault', 'pause', 'idle', '--json');
     expect(JSON.parse(paused.stdout)).toMatchObject({

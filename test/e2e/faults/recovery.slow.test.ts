@@ -1,11 +1,12 @@
 /** The setting `recovery`, from the user to running members. test/simulator/recovery.test.ts has its timing. */
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
-import { expect, it, onTestFinished } from 'vitest';
-import { recoveryNote } from '../../../src/faults/planning/recovery-note.ts';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { freeClientPort } from '../../support/ports.ts';
 
 const program = join(import.meta.dirname, '../../../bin/clusterctl');
 
@@ -42,33 +43,42 @@ it('an isolated follower holds a renewal, and with recovery etcd delivers an aba
   await expect.poll(() => post(leader.endpoint, 'kv/range', { key }), { timeout: 30_000 }).toContain(btoa('old'));
 });
 
-it.each([
-  ['nothing is set', '{}', 1],
-  ['clusterctl.yaml sets fast', 'recovery: fast', 0],
-])('a fault points to real etcd only without a setting: %s', async (_, settings, notes) => {
-  const script = `"$0" fault compact && "$0" fault pause etcd1`;
-  const { stderr, exitCode } = await clusterctl(['test', '--members=1', '--', 'sh', '-c', script, program], {
-    'clusterctl.yaml': settings,
-  });
-  expect([exitCode, stderr.split(recoveryNote).length - 1]).toEqual([0, notes]);
+/** etcd waits this long for an open stream when it stops. */
+const requestTimeoutMs = 7_000;
+
+/** Resolves to how long `stop` takes while a client watches a key. */
+async function msWithWatch(endpoint: string, stop: () => Promise<unknown>): Promise<number> {
+  const watcher = execa(program, ['etcdctl', 'watch', 'key', '--rev=1', '--endpoints', endpoint], { reject: false });
+  try {
+    await post(endpoint, 'kv/put', { key: btoa('key') });
+    await once(watcher.stdout, 'data');
+    const startMs = performance.now();
+    await stop();
+    return performance.now() - startMs;
+  } finally {
+    watcher.kill();
+    await watcher;
+  }
+}
+
+it('by default, a restart in a test waits for a watch like etcd, and the end of the test does not', async () => {
+  vi.stubEnv('CLUSTERCTL_RECOVERY', '');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await using cluster = await startCluster({ members: 1 });
+  const [endpoint = ''] = cluster.endpoints;
+  expect(await msWithWatch(endpoint, () => cluster.restart('etcd1'))).toBeGreaterThan(requestTimeoutMs - 1_000);
+  await cluster.leader();
+  expect(await msWithWatch(endpoint, () => cluster.close())).toBeLessThan(requestTimeoutMs - 2_000);
 });
 
-it.each([
-  ['--members 1', 'etcd1', 0],
-  ['--members 1 -f Procfile', 'web\netcd1', 1],
-])('start %s runs %j, and points to real etcd only with an application', async (flags, names, notes) => {
-  const script = `"$0" start --detach ${flags} >&2 && "$0" run list && "$0" fault pause etcd1 >&2; "$0" stop >&2`;
-  const { stdout, stderr } = await clusterctl(['exec', 'sh', '-c', script, program], {
-    Procfile: 'web: sleep 1000',
-    'clusterctl.yaml': 'basePort: none',
-  });
-  expect([stdout, stderr.split(recoveryNote).length - 1]).toEqual([names, notes]);
-});
-
-it('the result of a scenario without a setting points to real etcd', async () => {
-  const scenario = 'cluster: { members: 1 }\nload: false\nsteps: [{ fault: restart etcd1 }]';
-  const { stdout } = await clusterctl(['chaos', 'run', 's.yaml', '--json'], { 's.yaml': scenario });
-  expect(JSON.parse(stdout).scenarios[0].warnings).toContainEqual(expect.stringContaining(recoveryNote));
+it('by default, a restart under start does not wait for a watch', async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'recovery-'));
+  const run = execa({ cwd, env: { CLUSTERCTL_RECOVERY: '' } });
+  onTestFinished(() => run`${program} stop`.then(() => rmSync(cwd, { recursive: true })));
+  const port = await freeClientPort(1);
+  await run`${program} start --detach --members 1 --client-port ${port}`;
+  const restart = () => run`${program} restart etcd1`;
+  expect(await msWithWatch(`http://127.0.0.1:${port}`, restart)).toBeLessThan(requestTimeoutMs - 2_000);
 });
 
 it.each([
