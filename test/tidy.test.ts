@@ -309,6 +309,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/chaos/result/result.ts',
     'src/chaos/runner/judge.ts',
     'src/chaos/runner/test-judge.ts',
+    'src/chaos/runner/faults/heal-wait.ts',
     'src/chaos/runner/expect/history-checks.ts',
     'src/run/reset.ts',
     'src/supervisor',

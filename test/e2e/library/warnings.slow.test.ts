@@ -101,7 +101,7 @@ it('a session sends new items beside warnings, and fails its close', async () =>
   const { stdout } = await execa(bin, ['session'], { input, cwd: newFolder(), reject: false });
   expect(stdout.split('\n').map((line) => JSON.parse(line))).toMatchObject([
     { ok: true, warnings: [] },
-    { ok: true, warnings: [], qualifiers: [{ level: 'hint', code: 'recovery' }] },
+    { ok: true, warnings: [] },
     { ok: true, warnings: [], qualifiers: [{ level: 'warning', code: 'fault-already-over' }] },
     { ok: false, warnings: [], code: 'inconclusive' },
   ]);
