@@ -88,6 +88,7 @@ async function runEngine(search: Search): Promise<Exploration> {
     if (obstacle) return stopped(obstacle);
   }
   refuseUndeclared(search.topology, search.lab);
+  if (search.lab.endedByWarning !== null) return stopped(search.lab.endedByWarning);
   const volatile = groupsOf(search.topology.participants.filter(isVolatile));
   const spared = [...protectData(baseline, search.topology, search.lab, search.note), ...volatile];
   if (search.lab.endedByWarning !== null) return stopped(search.lab.endedByWarning);

@@ -69,6 +69,7 @@ export function applicationProcess(
     command,
     port,
     cwd: application.cwd,
+    ...(application.shareData && { shareData: true }),
     env: { ...process.env, ...variables, ...Object.fromEntries(own) },
     ready: ready.value,
     readyEnv,

@@ -142,6 +142,7 @@ export interface Application {
   readonly hasPort: boolean;
   /** With null, the application is ready as soon as it runs. */
   readonly ready: ReadySetting | null;
+  readonly shareData?: true;
 }
 
 /** How other programs reach the run. */

@@ -6,6 +6,7 @@ import type { Result } from '../base/result.ts';
 import { type Change, Commands, type Requester, type RunFiles, type RunToChange, type Warn } from './commands.ts';
 import { ClientShims } from './containers/client-shims.ts';
 import type { ContainerRequest } from './containers/owned-containers.ts';
+import type { VolumeRequest } from './containers/volume-request.ts';
 import type { ControlRequest } from './control/protocol.ts';
 import type { ServiceFacts } from './observe/model.ts';
 import type { LogChannel } from './output/log-mux.ts';
@@ -74,7 +75,7 @@ export interface RunWatcher {
   /** Called at each change, before waiting processes start. False keeps those processes waiting. */
   mayStart?(): boolean;
   /** A client's request about a container is held until this resolves. False drops the request. Must not reject. */
-  admitsRequest?(process: SupervisedProcess, request: ContainerRequest): Promise<boolean>;
+  admitsRequest?(process: SupervisedProcess, request: ContainerRequest | VolumeRequest): Promise<boolean>;
   /** Knows what has happened to the folders of the run. Without this object, every process may start, and no folder moves. */
   readonly folders?: RunFolders;
   /**

@@ -196,6 +196,61 @@ it.concurrent('a dependency on development is refused, unless its address is a d
   await project.expectUnharmed();
 });
 
+it.concurrent('--compatibility does not hide a dependency on development', async (test) => {
+  const project = await develop(test, besideCache({ app: { ...idle, links: ['cache'] } }));
+  test
+    .expect(await testOf(project, 'docker compose --compatibility up app'))
+    .toMatch(/would depend on the container.*exit 1$/s);
+});
+
+it.concurrent.for([
+  ['named', 'rows:/rows'],
+  ['anonymous', '/rows'],
+])(
+  '`compose down -v` removes the %s volume of the test, and an older one only with shareData',
+  async ([, mount], test) => {
+    const services = { db: { ...idle, volumes: [mount] } };
+    const project = await open(test, {
+      'compose.yaml': JSON.stringify({ name: '@NAME', services, volumes: { rows: {} } }),
+      Procfile: 'db: docker compose up db',
+      'clusterctl.yaml': 'processes: { db: { stop: docker compose down -v } }',
+      'consent.yaml': 'processes: { db: { stop: docker compose down -v, shareData: true } }',
+    });
+    test.expect(await project.attempt('test echo ran')).toBe('ran\nexit 0');
+    test.expect(await project.shell('docker volume ls -q --filter name=@NAME')).toBe('');
+
+    await project.shell('docker compose create db');
+    const volume = await project.shell(`docker inspect @NAME-db-1 --format '{{(index .Mounts 0).Name}}'`);
+    const found = () => project.shell(`docker volume ls -q --filter name=${volume}`);
+    test.expect(await project.attempt('test true')).toMatch(/would remove the volume \S+, which is older.*exit 1$/s);
+    test.expect(await found()).toBe(volume);
+    test.expect([await project.attempt('test --config consent.yaml true'), await found()]).toEqual(['exit 0', '']);
+  },
+);
+
+it.concurrent('a container does not start on a database folder that was there before the test', async (test) => {
+  const project = await open(test, { ...ownPort, Procfile: runWith('-p 127.0.0.1:$PORT:6379 -v "$PWD/pgdata:/data"') });
+  await project.shell('mkdir pgdata; echo 15 > pgdata/PG_VERSION');
+  test.expect(await project.attempt('test echo ran')).toMatch(/^[^\n]*the mount \S+pgdata already has data.*exit 1$/s);
+  await project.shell('rm pgdata/PG_VERSION');
+  test.expect(await project.attempt('test touch pgdata/PG_VERSION')).toBe('exit 0');
+  test.expect(await project.attempt('test echo ran')).toBe('ran\nexit 0');
+});
+
+it.concurrent('a member in a container is refused only if it can write outside the state folder', async (test) => {
+  const etcd = 'etcd: { endpoint: "http://127.0.0.1:@PORT" }';
+  const project = await open(test, {
+    ...ownPort,
+    'clusterctl.yaml': ready.replace('ready:', `${etcd}, ready:`),
+    Procfile: runWith('-p 127.0.0.1:$PORT:6379'),
+    Kept: runWith('-p 127.0.0.1:$PORT:6379 -v @NAME:/data'),
+  });
+  test.expect(await project.attempt('test echo ran')).toBe('ran\nexit 0');
+  test
+    .expect(await project.attempt('test -f Kept --config clusterctl.yaml echo ran'))
+    .toMatch(/cause of unseen-data,.*exit 1$/s);
+});
+
 it.concurrent('a volume on a host folder is that folder, also after the project has been renamed', async (test) => {
   const onFolder = '--mount type=volume,dst=/data,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=$PWD/data';
   const files = { ...ownPort, Procfile: runWith(`-p 127.0.0.1:$PORT:6379 ${onFolder}`) };

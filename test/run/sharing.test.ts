@@ -372,6 +372,15 @@ describe.each<[string, () => RunOptions]>([
   });
 });
 
+it("a scenario's application gets its consent below run, as the refusal says", async () => {
+  write({ 'dev.db': 'rows' });
+  const openWith = async (more: string): Promise<Run | null> =>
+    open((await isolatedRun(scenarioOptions(`run: { command: serve, env: { DB: dev.db }, ${more} }`, null))).options);
+  expect(await openWith('')).toBeNull();
+  expect(printed).toContain('shareData: true below run');
+  expect(await openWith('shareData: true'), printed).not.toBeNull();
+});
+
 it('a test replaces CLUSTERCTL_ENDPOINTS of .env, and leads etcdctl to its member', async () => {
   write({ Procfile: `db: ${etcd}\nweb: true`, '.env': 'CLUSTERCTL_ENDPOINTS=dev:1' });
   const env = envOf(await open((await isolatedRun(defaultOptions)).options), 'web');

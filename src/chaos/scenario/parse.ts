@@ -190,7 +190,13 @@ function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
 
 function appOf({ run, probes, steps, expect }: RawScenario): AppPlan | null {
   if (run === undefined) return null;
-  const { command, env = {}, ready: rawReady, readyWithin } = typeof run === 'string' ? { command: run } : run;
+  const {
+    command,
+    env = {},
+    ready: rawReady,
+    shareData,
+    readyWithin,
+  } = typeof run === 'string' ? { command: run } : run;
   const ready =
     rawReady === undefined
       ? null
@@ -202,6 +208,7 @@ function appOf({ run, probes, steps, expect }: RawScenario): AppPlan | null {
     hasPort: !hasFixedPort(JSON.stringify([env, ready && readyAddress(ready), probes, steps, expect])),
     ready,
     readyWithinMs: durationMs(readyWithin ?? readyWithinDefault),
+    ...(shareData === true && { shareData }),
   };
 }
 

@@ -130,6 +130,7 @@ export interface AppPlan {
   /** The steps begin when this check passes. Null if the steps do not wait. */
   readonly ready: ReadySetting | null;
   readonly readyWithinMs: number;
+  readonly shareData?: true;
 }
 
 export type LoadChoice =

@@ -435,6 +435,10 @@ const appSchema = z.union(
         .optional()
         .describe('The steps begin when this URL responds with 200, or this check passes; port alone means its PORT'),
       readyWithin: duration('The timeout for ready, after which the run is inconclusive (default 1m)').optional(),
+      shareData: z
+        .boolean({ error: 'expected true or false' })
+        .optional()
+        .describe('Whether the application may change data that was there before the test (default: false)'),
     }),
   ],
   { error: 'expected a command, or { command: …, ready: http://localhost:3000/health }' },
@@ -627,7 +631,7 @@ export const knownKeys = {
   explore: Object.keys(exploreSchema.shape),
   auth: ['password'],
   request: Object.keys(requestSchema.shape),
-  run: ['command', 'env', 'ready', 'readyWithin'],
+  run: ['command', 'env', 'ready', 'readyWithin', 'shareData'],
   ready: Object.keys(appReadySchema.shape),
   action: Object.keys(actionSchema.shape),
   atomic: Object.keys(atomicSchema.shape),

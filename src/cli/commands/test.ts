@@ -22,7 +22,7 @@ const details = `Runs CMD when all processes are ready, and exits with the code 
 124 if they are not ready within --timeout. A failure prints the last faults,
 exits and lines of the processes. Each run has its own state folder and free
 ports, which CMD finds in variables: clusterctl help variables.
-Other data that your files name is shared with clusterctl start.
+A test that would change the data of development is refused.
 Env files reach only the processes; for CMD too, write -- clusterctl exec CMD.`;
 
 /** The run is named by its own state folder, and lasts as long as the command. */

@@ -69,7 +69,8 @@ export function oldDataRefusal(entries: readonly string[], what: string): Qualif
 
 /** Returns how to consent to the data of entries, as the end of a sentence. */
 export function consentAdvice(...entries: readonly string[]): string {
-  return `set processes: { ${entries.map((entry) => `${entry}: { shareData: true }`).join(', ')} } in clusterctl.yaml`;
+  const ofApplication = entries.includes('app') ? " (for a scenario's application, shareData: true below run)" : '';
+  return `set processes: { ${entries.map((entry) => `${entry}: { shareData: true }`).join(', ')} } in clusterctl.yaml${ofApplication}`;
 }
 
 /** Returns a shell word that means `path` under `start`, and a folder in the state folder in a test. */

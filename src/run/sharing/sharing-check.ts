@@ -8,6 +8,7 @@
  * | other database files and folders      | as soon as they are known          | database-check.ts     |
  * | stop commands, ports of ready checks  | before the process starts          | development-copies.ts |
  * | containers and their volumes          | while the client's request is held | container-check.ts    |
+ * | the removal of a volume               | while the client's request is held | volume-check.ts       |
  * | addresses that the test reaches       | while the test runs                | call-watch.ts         |
  */
 
@@ -18,6 +19,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { answers } from '../../base/system/bind.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';
+import type { VolumeRequest } from '../../supervisor/containers/volume-request.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import type { ServiceMonitor } from '../../supervisor/services/monitor.ts';
@@ -33,6 +35,7 @@ import { FolderCheck } from './folder-check.ts';
 import { defaultPortHint } from './rules.ts';
 import { defaultPort, type EtcdctlFacts, ofLaterClusters } from './run-addresses.ts';
 import type { TestSurroundings } from './test-env.ts';
+import { VolumeCheck } from './volume-check.ts';
 
 export class SharingCheck implements TestSurroundings {
   /** Gets the reason if a process that has already started turns out to use what is not the test's. */
@@ -44,6 +47,7 @@ export class SharingCheck implements TestSurroundings {
   readonly #records: DataRecords;
   readonly #databases: DatabaseCheck;
   readonly #containers: ContainerCheck;
+  readonly #volumes = new VolumeCheck();
   /** The refusals of processes without autostart, by name. A refusal counts once the process starts. */
   readonly #postponed = new Map<string, string>();
   readonly #reported = new Set<string>();
@@ -137,10 +141,17 @@ export class SharingCheck implements TestSurroundings {
   /** Resolves to whether a client's request may reach the engine. `all` are the processes of the run. Never rejects. */
   async admitsRequest(
     process: SupervisedProcess,
-    request: ContainerRequest,
+    request: ContainerRequest | VolumeRequest,
     all: readonly SupervisedProcess[],
   ): Promise<boolean> {
-    const refusal = this.#isTest ? await this.#containers.refusalOf(process.spec, request) : null;
+    if (!this.#isTest) return true;
+    if ('removedVolumes' in request) {
+      const refusal = await this.#volumes.refusalOf(process.spec, request);
+      if (refusal !== null) this.onRefused(refusal);
+      return refusal === null;
+    }
+
+    const refusal = await this.#containers.refusalOf(process.spec, request);
     if (refusal === null) return true;
 
     // On its stop signal, Compose also stops the dependencies that Compose has only used.

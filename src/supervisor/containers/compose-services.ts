@@ -73,8 +73,10 @@ export class ComposeClient {
     const { signal } = this.#closed;
     if (exports === null || signal.aborted) return null;
 
+    // With this flag, `config` leaves out the dependencies of `links`, `network_mode` and `volumes_from`, but `up` starts them.
+    const words = globalWords.filter((word) => !/^--compatibility(?:=|$)/.test(word));
     const config = (...flags: readonly string[]) =>
-      `${[program, ...globalWords, 'config', '--format', 'json', ...flags, ...named].map(shellWord).join(' ')} </dev/null`;
+      `${[program, ...words, 'config', '--format', 'json', ...flags, ...named].map(shellWord).join(' ')} </dev/null`;
     // The flag spares the env files of the services, which may be pipes. Older releases of Compose lack the flag.
     const script = `\nunset ${tagVariable}; cd ${shellWord(cwd)} && { ${config('--no-env-resolution')} || ${config()}; }\n`;
     const { child, exited } = runShell(`exec ${shimShell()} -s`, {

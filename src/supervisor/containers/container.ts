@@ -107,6 +107,11 @@ export function parseListing(json: unknown): readonly ListedContainer[] {
   });
 }
 
+/** Parses the response to `GET /volumes`. Returns when each volume was created, in the engine's words. */
+export function parseVolumeCreations(json: JsonObject): ReadonlyMap<string, string> {
+  return new Map(listOf(json['Volumes']).map(({ Name, CreatedAt }) => [textOf(Name), textOf(CreatedAt)]));
+}
+
 /**
  * Parses the response to `GET /volumes`. Returns what each volume really is, unless the engine keeps the volume's data: a folder
  * of the host, or a volume that is named after its device, such as an NFS export.

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { type HttpAnswer, httpRequest } from '../../base/http-request.ts';
-import { parseObject } from '../../base/json-check.ts';
+import { type JsonObject, parseObject } from '../../base/json-check.ts';
 import { timerMsMax } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -14,6 +14,7 @@ import {
   type ListedContainer,
   parseContainer,
   parseListing,
+  parseVolumeCreations,
   parseVolumeStorage,
 } from './container.ts';
 
@@ -54,12 +55,16 @@ export class DockerEngine {
 
   /** Resolves to the volumes whose data the engine does not keep itself, by name. See `parseVolumeStorage`. */
   async volumeStorage(): Promise<Result<ReturnType<typeof parseVolumeStorage>, string>> {
-    const response = await this.#request('GET', '/volumes');
-    if (!response.ok) return response;
-    const json = response.value.status === 200 ? parseObject(response.value.body) : null;
-    if (json === null) return err(errorOf(response.value));
-    const storage = [...parseVolumeStorage(json)];
+    const json = await this.#volumes();
+    if (!json.ok) return json;
+    const storage = [...parseVolumeStorage(json.value)];
     return ok(new Map(storage.map(([volume, { type, name }]) => [volume, { type, name: onHost(name) }])));
+  }
+
+  /** Resolves to when each volume was created, by name. */
+  async volumeCreations(): Promise<Result<ReadonlyMap<string, string>, string>> {
+    const json = await this.#volumes();
+    return json.ok ? ok(parseVolumeCreations(json.value)) : json;
   }
 
   /** Whether the container has written files outside its mounts. True if the engine does not tell. */
@@ -92,6 +97,13 @@ export class DockerEngine {
     if (typeof id !== 'string') return;
     if ((await this.#change('POST', `${id}/start`)).ok) await this.#change('POST', `${id}/wait`, commandTimeoutMs);
     await this.remove({ id });
+  }
+
+  async #volumes(): Promise<Result<JsonObject, string>> {
+    const response = await this.#request('GET', '/volumes');
+    if (!response.ok) return response;
+    const json = response.value.status === 200 ? parseObject(response.value.body) : null;
+    return json === null ? err(errorOf(response.value)) : ok(json);
   }
 
   async #change(method: string, path: string, timeoutMs?: number): Promise<Result<void, string>> {

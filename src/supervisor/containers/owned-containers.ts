@@ -40,6 +40,8 @@ export interface GracefulStop extends Grace {
   note(text: string): void;
 }
 
+import type { VolumeRequest } from './volume-request.ts';
+
 /** A client's request about one container. */
 export interface ContainerRequest {
   /**
@@ -57,7 +59,7 @@ export interface ContainerRequest {
 }
 
 /** The request is held until this resolves. False drops the request. Must not reject. */
-export type RequestScreen = (request: ContainerRequest) => Promise<boolean>;
+export type RequestScreen = (request: ContainerRequest | VolumeRequest) => Promise<boolean>;
 
 type Decision = 'pass' | 'start' | 'drop';
 

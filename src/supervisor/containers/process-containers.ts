@@ -17,6 +17,7 @@ import { type ContainerRequest, OwnedContainers, type RequestScreen } from './ow
 import { type Announcement, clientFolderVariable, stopFolderVariable } from './shim-script.ts';
 import { StartedContainers } from './started-containers.ts';
 import { StopScreen } from './stop-screen.ts';
+import { type VolumeRequest, volumeRequestOf } from './volume-request.ts';
 
 /** A client that has sent no request for this long is not about to start a container. */
 const quietMs = 1_500;
@@ -93,6 +94,8 @@ export class ProcessContainers {
       upstream: () => this.#connect()?.engine.socket ?? null,
       onRequest: async (exchange) => {
         const owned = this.#owned;
+        const ofVolumes = screensStops && owned !== null ? await volumeRequestOf(exchange, owned.engine) : null;
+        if (ofVolumes !== null && !(await this.#screen(ofVolumes))) return false;
         const project = listedProject(exchange);
         if (project !== null && owned !== null && !(await this.#admitsListing(project, owned))) return false;
         await this.#shims.composeTurns.admit(this.#tag, exchange);
@@ -227,9 +230,10 @@ export class ProcessContainers {
     return true;
   }
 
-  async #admits(request: ContainerRequest): Promise<boolean> {
+  async #admits(request: ContainerRequest | VolumeRequest): Promise<boolean> {
     if (!(await this.#screen(request))) return false;
-    if (request.verb === 'start' || request.verb === 'restart') this.started.add(request.container);
+    if ('verb' in request && (request.verb === 'start' || request.verb === 'restart'))
+      this.started.add(request.container);
     return true;
   }
 }

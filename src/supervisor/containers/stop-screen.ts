@@ -1,11 +1,12 @@
 /**
- * Screens the clients of a test's process that stop or remove containers, such as `docker compose down` in a trap or a
+ * Screens the clients of a test's process that stop or remove containers and volumes, such as `docker compose down` in a trap or a
  * stop command. These clients have a socket of their own, so that their requests do not change what the process owns.
  */
 import type { ClientFolder } from './client-folder.ts';
 import { DockerEngine } from './docker-engine.ts';
 import { EngineSocket, type Exchange } from './engine-socket.ts';
 import { type RequestScreen, targetOf } from './owned-containers.ts';
+import { volumeRequestOf } from './volume-request.ts';
 
 export class StopScreen {
   readonly folder: ClientFolder;
@@ -40,9 +41,13 @@ export class StopScreen {
 
   async #admits(exchange: Exchange): Promise<boolean> {
     const [target, engine] = [targetOf(exchange), this.#engine];
-    if (target === null || engine === null) return true;
-    const found = await engine.inspect(target.reference);
-    if (!found.ok || found.value === null) return found.ok;
-    return this.#screen({ verb: target.verb, container: found.value, engine, isOfStopCommand: true });
+    if (engine === null) return true;
+    if (target !== null) {
+      const found = await engine.inspect(target.reference);
+      if (!found.ok || found.value === null) return found.ok;
+      if (!(await this.#screen({ verb: target.verb, container: found.value, engine, isOfStopCommand: true })))
+        return false;
+    }
+    return this.#screen(await volumeRequestOf(exchange, engine));
   }
 }
