@@ -69,7 +69,9 @@ export function oldDataRefusal(entries: readonly string[], what: string): Qualif
 
 /** Returns how to consent to the data of entries, as the end of a sentence. */
 export function consentAdvice(...entries: readonly string[]): string {
-  const ofApplication = entries.includes('app') ? " (for a scenario's application, shareData: true below run)" : '';
+  const ofApplication = entries.some((entry) => entry === 'app' || entry === 'app-2')
+    ? " (for a scenario's application, shareData: true below run)"
+    : '';
   return `set processes: { ${entries.map((entry) => `${entry}: { shareData: true }`).join(', ')} } in clusterctl.yaml${ofApplication}`;
 }
 
