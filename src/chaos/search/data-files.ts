@@ -3,6 +3,7 @@ import { fstatSync, lstatSync, realpathSync } from 'node:fs';
 import { basename, dirname, relative, sep } from 'node:path';
 import { isWithin } from '../../base/paths.ts';
 import { tryOr } from '../../base/try-or.ts';
+import { recordsFolder } from '../../run/sharing/data-records.ts';
 import { cacheFolder, changedFiles, databaseName } from '../../run/sharing/databases.ts';
 import type { OpenFile } from '../topology.ts';
 
@@ -31,7 +32,8 @@ const otherFile =
 export function dataFilesOf(scan: DataScan): readonly DataFile[] {
   const realPath = (path: string) => tryOr(() => realpathSync(path), path);
   const roots = scan.roots.map(realPath);
-  const excluded = scan.excluded.map(realPath);
+  // The run itself writes the records, whose folder may be within a root.
+  const excluded = scan.excluded.concat(recordsFolder(process.env) ?? []).map(realPath);
   const ownOutputs = [1, 2].map((descriptor) => tryOr(() => fstatSync(descriptor).ino, -1));
   const changed = [...changedFiles(roots, scan.sinceMs)].map((path) => ({ path }));
   return [...scan.openFiles, ...changed].filter(({ path }) => {

@@ -157,8 +157,13 @@ function writeRecord(path: string, fields: object): void {
 }
 
 /** Returns null if the user has no home. */
-function recordFile(path: string, environment: EnvironmentVariables): string | null {
+export function recordsFolder(environment: EnvironmentVariables): string | null {
   const clusters = knownClustersFolder(environment);
+  return clusters === null ? null : join(dirname(clusters), 'data');
+}
+
+function recordFile(path: string, environment: EnvironmentVariables): string | null {
+  const folder = recordsFolder(environment);
   const name = `${createHash('sha256').update(path).digest('hex').slice(0, 16)}.json`;
-  return clusters === null ? null : join(dirname(clusters), 'data', name);
+  return folder === null ? null : join(folder, name);
 }

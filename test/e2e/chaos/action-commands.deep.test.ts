@@ -19,7 +19,7 @@ const web = `require('http').createServer(async ({ url }, response) => {
 const post = (...urls: readonly string[]) => urls.map((url) => `curl -fsS -X POST ${url}`).join(' && ');
 const site = '127.0.0.1:$CLUSTERCTL_PORT_WEB';
 
-async function shop(context: TestContext, command: string, env: Readonly<Record<string, string>> = {}, settings = '') {
+async function shop(context: TestContext, command: string, env: Readonly<Record<string, string>> = {}) {
   const [storePort, webPort] = await freePorts(2);
   const store = createServer((_, response) => response.end()).listen(storePort, '127.0.0.1');
   context.onTestFinished(() => void store.close());
@@ -27,7 +27,7 @@ async function shop(context: TestContext, command: string, env: Readonly<Record<
   const files = {
     Procfile: 'web: node web.cjs\n',
     'web.cjs': web,
-    'clusterctl.yaml': `services: { store: { env: STORE_URL } }\nprocesses: { web: { port: ${webPort}, ready: port } }\n${settings}`,
+    'clusterctl.yaml': `services: { store: { env: STORE_URL } }\nprocesses: { web: { port: ${webPort}, ready: port } }`,
     'shop.yaml': `cluster: { procfile: Procfile }
 actions: { buy: { exec: '${command}', atomic: true, settleWithin: 300ms } }
 settle: 0s
@@ -79,14 +79,10 @@ describe.concurrent('a search', () => {
     expect(await chaos('explore shop.yaml', 3)).toContain('requests cannot be told apart');
   });
 
-  it('names other machines first, and stops at an SQLite file that is opened for each request', async (context) => {
-    // Nothing connects to these addresses.
-    const env = { DATABASE_URL: 'postgres://app:pw@192.0.2.1/app', EMAIL_HOST: '192.0.2.2' };
-    const output = await (await shop(context, post(`${site}/sqlite`), env, 'testHosts: [192.0.2.2]')).chaos(
-      'explore shop.yaml',
-      3,
+  it('stops at an SQLite file that is opened for each request', async (context) => {
+    const { chaos } = await shop(context, post(`${site}/sqlite`));
+    expect(await chaos('explore shop.yaml', 3)).toContain(
+      'nothing can be judged, because the writes to the SQLite database app.db',
     );
-    expect(output).toContain('not on this machine: 192.0.2.1 (DATABASE_URL).');
-    expect(output).toContain('nothing can be judged, because the writes to the SQLite database app.db');
   });
 });

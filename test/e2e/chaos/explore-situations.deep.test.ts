@@ -112,12 +112,15 @@ fs.writeFileSync('web.log', 'started');`;
     expect(read('out/report.html')).toContain('web is killed: it could damage data');
   });
 
-  it('does not pass if an undeclared server is called', async (test) => {
+  it('does not pass if an undeclared server is called, also if notData allows its use', async (test) => {
     const server = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
     test.onTestFinished(() => void server.close());
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    const { chaos } = chaosProject(test, application(`connect(${port});`, 'only: [pause db]'));
+    const { chaos } = chaosProject(
+      test,
+      application(`connect(${port});`, `only: [pause db], notData: ["localhost:${port}"]`),
+    );
     const output = await chaos('explore a.yaml --for 20s', 3);
     expect(output).toContain(`explore: { except: ["localhost:${port}"] }`);
     expect(output).toContain(`no faults on localhost:${port} (undeclared)`);
