@@ -229,7 +229,7 @@ describe('beside the development copies of its entries', () => {
   const scenario = (more: string): void =>
     write(
       's.yaml',
-      `cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ fault: kill db, for: 100ms }, { run: touch ran }]\n${more}`,
+      `cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ fault: kill db, for: 100ms }, { wait: recovered }, { run: touch ran }]\n${more}`,
     );
   const processes = async (): Promise<RunStatus['processes']> =>
     JSON.parse(await succeed('clusterctl status --json')).processes;
