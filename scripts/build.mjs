@@ -55,6 +55,7 @@ const late = {
   pprof: 'src/server/pprof/pages.ts',
   'string-width': 'string-width',
   mcp: 'src/cli/mcp/server.ts',
+  survey: 'src/run/private-servers/survey.ts',
   init: 'src/cli/init/set-up.ts',
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };
@@ -136,7 +137,7 @@ const common = {
   outdir: dist,
   bundle: true,
   // Native, and missing on some platforms.
-  external: ['@lydell/node-pty'],
+  external: ['@lydell/node-pty', 'pg-native'],
   platform: 'node',
   target: 'node20.19',
   // CommonJS starts some milliseconds sooner than ESM on Node 20.

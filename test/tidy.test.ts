@@ -755,7 +755,7 @@ describe('the source tree', () => {
     expect(manifest.dependencies).toBeUndefined();
     expect([...packagesOf(shipped)].filter((name) => !declared.includes(name))).toEqual([]);
     const used = packagesOf([...allFiles, 'scripts/build.mjs']);
-    const tools = ['@biomejs/biome', 'typescript', '@types/node', '@types/picomatch', '@types/react'];
+    const tools = ['@biomejs/biome', 'typescript', '@types/node', '@types/pg', '@types/picomatch', '@types/react'];
     expect(declared.filter((name) => !used.has(name) && !tools.includes(name))).toEqual([]);
   });
 });

@@ -8,6 +8,8 @@ jobs:
   chaos:
     runs-on: ubuntu-latest
     timeout-minutes: 20
+    env:
+      CLUSTERCTL_SHARE_DATA: 1 # the job's servers and data are thrown away, so tests may change them
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7

@@ -5,6 +5,8 @@ chaos:
   variables:
     # A job that reaches its own timeout uploads no artifacts.
     RUNNER_SCRIPT_TIMEOUT: 15m
+    # The job's servers and data are thrown away, so tests may change them.
+    CLUSTERCTL_SHARE_DATA: '1'
     CHAOS_FLAGS: --fail-on-warnings
   script:
     - npm ci

@@ -1,3 +1,4 @@
+import type { EnvironmentVariables } from './environment-variables.ts';
 import { shellWords } from './shell-word.ts';
 import { tryOr } from './try-or.ts';
 
@@ -74,7 +75,7 @@ export function maskAssignment(assignment: string): string {
 const envWord = /(?<=--env(?:=| {1,9}))(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^\s'"\\])+/g;
 
 /** Returns the unquoted values of a command's `--env` flags. */
-export function envFlagsIn(command: string): readonly string[] {
+function envFlagsIn(command: string): readonly string[] {
   return (command.match(envWord) ?? []).flatMap((word) => shellWords(word) ?? []);
 }
 
@@ -84,4 +85,14 @@ export function maskEnvFlags(command: string): string {
     const shown = maskAssignment(shellWords(word)?.[0] ?? '');
     return /^\w+=\*{3}$/.test(shown) ? shown : word;
   });
+}
+
+/** Matches an assignment in a command: the name, the equals sign with a quote, and the literal beginning of the value. */
+export const assignment = /(?<=^|\s)([A-Z_][A-Z\d_]*)(=["']?)([^\s"'$;]+)/g;
+
+/** Returns the variables that a command sets to literal values. */
+export function assignmentsIn(command: string): EnvironmentVariables {
+  const flags = envFlagsIn(command).map((word) => /^(\w+)(=)([^$].*)/s.exec(word));
+  const all = [...command.matchAll(assignment), ...flags.filter((flag) => flag !== null)];
+  return Object.fromEntries(all.map(([, name = '', , value]) => [name, value]));
 }

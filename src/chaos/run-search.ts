@@ -45,9 +45,6 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
   const deadline = new Deadline(historyClock, request.forMs, request.interrupted);
   try {
     const lab = new ProcessLab(request, deadline);
-    for (const item of request.ofConfiguredHosts) lab.qualify(item);
-    if (lab.endedByWarning !== null)
-      return ok(redactor.redact({ ...startOf(null, request, lab), summary: lab.endedByWarning }));
     if (scenario.actions.some(({ atomic }) => atomic !== null))
       note('each action runs many times, and will leave test rows in the database, some of them half done');
     listener.watch(() => 'a run without faults');
@@ -80,8 +77,7 @@ async function runEngine(search: Search): Promise<Exploration> {
     outcome: 'inconclusive',
     summary: [summary, ...search.lab.violations.unreported([])].join('; '),
   });
-  const ofHosts = request.subject.scenario.actions.length > 0 ? await request.mayCall(search.topology) : [];
-  if (ofHosts === 'declined') return stopped('stopped, because the application calls another machine');
+  const ofHosts = request.subject.scenario.actions.length > 0 ? await request.otherHosts(search.topology) : [];
   for (const item of ofHosts) search.lab.qualify(item);
   for (const kind of kinds) {
     const obstacle = await kind.obstacle?.(search);

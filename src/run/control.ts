@@ -37,6 +37,7 @@ import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { terminalsOf } from '../supervisor/process/terminals.ts';
 import type { ServiceMonitor } from '../supervisor/services/monitor.ts';
+import type { Move } from '../supervisor/services/moved-addresses.ts';
 import { createIfMissing } from '../supervisor/small-files.ts';
 import { ControlSocket, type RunPlace } from './control-socket.ts';
 import { runEnvironment } from './environment.ts';
@@ -56,6 +57,7 @@ export interface ControlledRun extends WatchedRun {
   readonly folders: Pick<FolderWatch, 'move' | 'formerStateFolder' | 'currentPath' | 'warning'>;
   readonly options: RunOptions;
   readonly services: ServiceMonitor;
+  readonly moves: readonly Move[];
   undeclared(): Promise<readonly UndeclaredAddress[]>;
   readonly observer: Observer;
   readonly faults: FaultController;
@@ -285,7 +287,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
 }
 
 /** Returns the environment of the run with today's paths, so that `exec` does not enter another checkout at the old path. */
-async function currentEnvironment({ options, folders }: ControlledRun): Promise<RunEnvironment> {
+async function currentEnvironment({ options, folders, moves }: ControlledRun): Promise<RunEnvironment> {
   const environment = await runEnvironment(options);
   const { cwd, procfile, config, envFiles, envFlags, stateDir } = environment;
   const current = (path: string): string => folders.currentPath(path);
@@ -297,6 +299,7 @@ async function currentEnvironment({ options, folders }: ControlledRun): Promise<
     envFiles: envFiles?.map(current) ?? null,
     ...(envFlags && { envFlags: { ...envFlags, files: envFlags.files?.map((list) => list.map(current)) ?? null } }),
     stateDir: current(stateDir),
+    ...(moves.length > 0 && { moves }),
   };
 }
 

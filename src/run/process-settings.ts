@@ -63,6 +63,25 @@ export function settingsEnv({ env }: Settings, base: EnvironmentVariables): Temp
   return withValues(own, Object.fromEntries(ports));
 }
 
+/** Returns the environment that all processes share, and then the variables that each process adds. */
+export function environmentsOf({
+  planned,
+  config,
+  options,
+  environment,
+}: {
+  readonly planned: { readonly specs: readonly Spec[] };
+  readonly config: Config;
+  readonly options: RunOptions;
+  readonly environment: EnvironmentVariables;
+}): readonly EnvironmentVariables[] {
+  const own = planned.specs.flatMap((spec) => [
+    spec.env,
+    filledIn(settingsEnv(processSettings(spec, config, options).all, environment), {}),
+  ]);
+  return [environment, ...own];
+}
+
 /** Returns a warning for each variable of `environment` that `env` references, but that is not expanded there. */
 export function leftAsText({ defaults, processes }: Config, environment: EnvironmentVariables): readonly string[] {
   return [['defaults', defaults] as const, ...processes].flatMap(([owner, { env }]) =>

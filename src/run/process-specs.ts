@@ -36,6 +36,7 @@ import type { RunOptions } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { clustersOf, portOptions } from './planned-specs.ts';
+import type { PrivateServers } from './private-servers/private-servers.ts';
 import { etcdOptionOf } from './process-endpoint.ts';
 import { readyCheckOf } from './process-ready.ts';
 import { lifecycleSettings, processSettings, settingsEnv } from './process-settings.ts';
@@ -76,6 +77,7 @@ export interface RunResources {
   /** Null unless the cluster runs elsewhere. */
   readonly remote: RemoteCluster | null;
   readonly services: ServiceMonitor;
+  readonly privateServers: PrivateServers;
   readonly sharing: SharingCheck;
   /** The ports that this process may have claimed for the run. */
   readonly ports: Set<number>;
@@ -90,7 +92,12 @@ export async function prepare(
   const { options, planned } = plan;
   const specs = keepPorts(before, planned.specs);
   const starting = specs.filter((spec) => !before.some((running) => running.name === spec.name));
-  const { stateFolder } = resources;
+  const { stateFolder, privateServers } = resources;
+  const provided = before.length === 0 ? ok(undefined) : await privateServers.provide(plan);
+  if (!provided.ok) return provided;
+  const withoutTap = resources.relay?.tap == null ? privateServers.refusalWithoutTap() : null;
+  if (withoutTap !== null) return err(withoutTap);
+  const services = privateServers.services(plan.services);
   const stateDir = stateFolder.path;
   if (before.length > 0 && stateFolder.isIncomplete) stateFolder.restore();
   const clusters = await clustersFor(options, specs, starting, resources);
@@ -131,6 +138,8 @@ export async function prepare(
   if (options.fsync === false && all.every(({ endpoint }) => endpoint === null))
     return err('fsync can be turned off only for etcd, and none runs here: leave it on, or add members');
   const inherited = process.env[endpointsVariable];
+  const ofCopies = await privateServers.refusalOfCopies(all, resources.sharing.copies);
+  if (ofCopies !== null) return err(ofCopies);
   const added = neighbourEnv(all, inherited);
   const ports = portVariables(all);
   const withAddressVariables = async (process: ProcessSpec): Promise<ProcessSpec> =>
@@ -151,7 +160,8 @@ export async function prepare(
     const ofEntry = rest.endpoint === null ? templates : processSettings(spec, plan.config, options).own.env;
     const unset = unsetVariables(spec.command, Object.fromEntries(own.filter(([name]) => name in ofEntry)), env);
     const filled = { ...rest, env: { ...env, ...filledIn(templates, env) } };
-    return { spec, process: await withRelayedServices(filled, plan.services, resources.relay), unset };
+    const led = privateServers.lead(filled, spec.name === planned.application?.name);
+    return { spec, process: await withRelayedServices(led, services, resources.relay), unset };
   };
   const isTestOfEtcd = options.isIsolated && all.some(({ endpoint }) => endpoint !== null);
   const withOwnCluster = async (one: Prepared): Promise<Prepared> => {
@@ -164,7 +174,10 @@ export async function prepare(
       process: { ...one.process, env: { ...one.process.env, [endpointsVariable]: inherited } },
     });
   };
-  await Promise.all([resources.services.watch(plan.services), resources.relay?.setServices(plan.services)]);
+  await Promise.all([
+    resources.services.watch(services),
+    resources.relay?.setServices(services, privateServers.redirects),
+  ]);
   return admitted(await Promise.all(prepared.map(withOwnCluster)), starting, plan, resources.sharing);
 }
 

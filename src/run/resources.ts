@@ -1,4 +1,4 @@
-/** Opens the resources that the processes of a run share: etcd binaries, admin sockets, the fabric and the relay. */
+/** Opens the resources that the processes of a run share: etcd binaries, admin sockets, the fabric, the relay and private servers. */
 
 import { join } from 'node:path';
 import { qualifier } from '../base/qualifier.ts';
@@ -15,8 +15,10 @@ import { ServiceMonitor } from '../supervisor/services/monitor.ts';
 import { Etcds } from './etcds.ts';
 import { plannedParticipants } from './inventory.ts';
 import { loopbackProxyWarning } from './loopback-proxy.ts';
+import type { OpenRelay } from './open-relay.ts';
 import { openTracers } from './open-tracers.ts';
 import type { RunPlan } from './plan.ts';
+import { PrivateServers } from './private-servers/private-servers.ts';
 import type { RunResources } from './process-specs.ts';
 import { programsFolder } from './programs.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
@@ -35,6 +37,22 @@ export interface OpenResources extends RunResources {
 const closeTimeoutMs = 1_000;
 
 export async function openResources(plan: RunPlan, report: Report): Promise<Result<OpenResources, string>> {
+  const privateServers = new PrivateServers(report);
+  let opened: Result<OpenResources, string> | null = null;
+  try {
+    const provided = await privateServers.provide(plan);
+    opened = provided.ok ? await openOthers(plan, privateServers, report) : provided;
+    return opened;
+  } finally {
+    if (opened?.ok !== true) await privateServers.close();
+  }
+}
+
+async function openOthers(
+  plan: RunPlan,
+  privateServers: PrivateServers,
+  report: Report,
+): Promise<Result<OpenResources, string>> {
   const { options, planned } = plan;
   const needsEtcd = planned.specs.some((spec) => programOf(spec.command) === 'etcd');
   const opened = Etcds.open(plan, needsEtcd || options.etcd !== null);
@@ -46,7 +64,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     return remote;
   }
   const proxy = new ProxyThread(join(programsFolder, 'link-proxy.js'), report);
-  const links = wantsRelay(plan, etcds) ? await (await import('./open-relay.ts')).openRelay(proxy, report) : ok(null);
+  const links = await relayOf(plan, etcds, privateServers, proxy, report);
   if (!links.ok) {
     etcds.close();
     await remote.value?.close();
@@ -77,9 +95,11 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     remote: remote.value,
     ports,
     services,
+    privateServers,
     close: async () => {
       sharing.close();
       services.close();
+      await privateServers.close();
       await remote.value?.close();
       await within(proxy.close(), closeTimeoutMs);
       links.value?.close();
@@ -100,9 +120,21 @@ async function remoteOf(
   return (await import('./remote-cluster.ts')).openRemote(options.remote, remote, taken, report);
 }
 
-function wantsRelay(plan: RunPlan, etcds: Etcds): boolean {
+async function relayOf(
+  plan: RunPlan,
+  etcds: Etcds,
+  { guardsAddresses }: PrivateServers,
+  proxy: ProxyThread,
+  report: Report,
+): Promise<Result<OpenRelay | null, string>> {
   const { links, plannedFaults } = plan.options;
-  return links || plannedFaults.some((command) => usesRelay(command, plannedParticipants(plan, etcds)));
+  const hasFaults = links || plannedFaults.some((command) => usesRelay(command, plannedParticipants(plan, etcds)));
+  if (!hasFaults && !guardsAddresses) return ok(null);
+  const opened = await (await import('./open-relay.ts')).openRelay(proxy, hasFaults ? report : () => {});
+  if (hasFaults || !opened.ok || opened.value.relay.tap !== null) return opened;
+  // Without the tap, the variables alone lead to the private servers.
+  opened.value.close();
+  return ok(null);
 }
 
 /** Creates the folder for admin sockets. If creating fails, says why and returns null: the members run without admin sockets. */

@@ -31,6 +31,7 @@ import { observedCaller, type Participant, remoteParticipant } from '../supervis
 import type { Exit, Signal } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import type { Move } from '../supervisor/services/moved-addresses.ts';
 import { serviceParticipant } from '../supervisor/services/service.ts';
 import { type OutsideCall, undeclaredAddresses } from '../supervisor/services/undeclared.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
@@ -109,6 +110,7 @@ export class Run {
   #readyCount = 0;
   #reconciling: NodeJS.Timeout | undefined;
   #isOver = false;
+  #hasHadFault = false;
   #closing: Promise<void> | null = null;
   readonly #killNow = () => this.supervisor.killNow();
   readonly #forward = (signal: Signal) => this.supervisor.forward(signal);
@@ -184,6 +186,7 @@ export class Run {
     this.calls = new CallWatch(resources.sharing.copies, {
       processes: () => this.supervisor.processes,
       services: () => resources.services.declared,
+      privateServers: resources.privateServers,
       calls: async () => [...(await this.#tappedCalls()), ...(await openCalls(this.supervisor.processes))],
     });
     resources.services.onChanged = () => this.#servicesChanged();
@@ -200,7 +203,10 @@ export class Run {
       remote,
       note: (name, text) => this.#logs.note(name, text),
       variables: options.isIsolated ? { [runVariable]: stateDirOf(options) } : {},
-      onEvent: (event) => this.observer.record(event),
+      onEvent: (event) => {
+        this.#hasHadFault ||= event.type === 'fault-injected';
+        this.observer.record(event);
+      },
       prepareInjection: () => this.folders.prepareChange(),
       ofRun: {
         chooseRelease: (name, release) => resources.etcds.chooseRelease(name, release, this.supervisor.processes),
@@ -272,7 +278,19 @@ export class Run {
       calls,
       this.participants,
       processes.map(({ spec }) => spec),
+      this.moves,
     );
+  }
+
+  /** The addresses of development that the test has replaced. */
+  get moves(): readonly Move[] {
+    return this.#resources.privateServers.moves;
+  }
+
+  /** Call this when a test has failed. If no fault came before, says how its servers differ from those of development. */
+  explainFailure(): void {
+    if (this.#hasHadFault || this.refusal !== null) return;
+    for (const hint of this.#resources.privateServers.failureHints()) this.reportOnce(hint);
   }
 
   /** Resolves to the connections to servers outside the run that the tap has seen. */
@@ -441,16 +459,18 @@ export class Run {
     return this.commandEnvironment({ ...base, ...filledIn(settings, base), ...variables });
   }
 
-  /** Returns `env`, changed so that etcdctl and clusterctl reach this run, which is a test. */
+  /** Returns `env`, changed so that etcdctl, clusterctl and the clients of private servers reach this run, which is a test. */
   commandEnvironment(env: EnvironmentVariables): EnvironmentVariables {
     const specs = this.supervisor.processes.map(({ spec }) => spec);
-    return commandEnv(env, specs, this.#plan, this.#resources.sharing);
+    const { sharing, privateServers } = this.#resources;
+    return commandEnv({ ...env, ...privateServers.variablesFor(env) }, specs, this.#plan, sharing);
   }
 
   /** Returns the variables that do the same for the programs that a user of the library starts. */
   callerEnvironment(): Readonly<Record<string, string>> {
     const specs = this.supervisor.processes.map(({ spec }) => spec);
-    return callerEnv(specs, this.#plan, this.#resources.sharing);
+    const { sharing, privateServers } = this.#resources;
+    return { ...privateServers.variablesFor(process.env), ...callerEnv(specs, this.#plan, sharing) };
   }
 
   /** Calls `listener` whenever a process exits. The process's state is then still `running`, unless the process was being stopped. */

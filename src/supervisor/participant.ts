@@ -29,6 +29,8 @@ export interface Participant {
   readonly etcd?: EtcdTraits;
   /** It is a server outside the run, declared under `services`. */
   readonly isService?: true;
+  /** It is a service in whose place the test has a server of its own. */
+  readonly isPrivate?: true;
 }
 
 export interface Address {

@@ -148,7 +148,7 @@ const producers: Readonly<Record<string, string>> = {
   'chaos/runner/steps/overlaps': 'missed-overlap',
   'chaos/runner/test-judge': 'no-effect',
   'chaos/phases/faults/replication': 'no-successor',
-  'chaos/search/other-host': 'other-host',
+  'run/private-servers/other-hosts': 'other-host',
   'chaos/search/verdict': 'undecided-trial',
   'chaos/verdict/atomic-searches': 'open-question not-covered untested caveat',
   'chaos/verdict/sightings': 'search-stopped unexplained-failure',

@@ -183,7 +183,7 @@ it.concurrent('a dependency on development is refused, unless its address is a d
   const withVariable = 'cd sub && COMPOSE_FILE=../compose.yaml:../job.yaml docker-compose run --rm job true';
   test.expect(await testOf(project, `${withVariable}; sleep 1000`)).toMatch(depends);
 
-  const declared = 'services: { cache: "localhost:@PORT" }';
+  const declared = 'services: { cache: { address: "localhost:@PORT", shareData: true } }';
   const search = 'grep -rls -D skip "$(echo hush)hush" "$TMPDIR" ~/.local; true';
   const entry = 'SECRET=$(echo hush)hush docker compose up app';
   await project.shell(`echo 'own: ${entry}' > Procfile.test; echo '${declared}' > test.yaml`);

@@ -56,7 +56,7 @@ describe.skipIf(!canRun)(
       const env = { SQL_DRIVERS, STORE_URL: urls[store], GUARD: '' };
       const files = {
         Procfile: `web: node ${import.meta.dirname}/sql-drivers/guards.cjs\n`,
-        'clusterctl.yaml': `services: { db: { env: STORE_URL } }\nprocesses: { web: { ready: port, replicas: ${replicas} } }`,
+        'clusterctl.yaml': `services: { db: { env: STORE_URL, shareData: true } }\nprocesses: { web: { ready: port, replicas: ${replicas} } }`,
         'races.yaml': `cluster: { procfile: Procfile }
 actions: { work: { http: 'POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/$GUARD/$CLUSTERCTL_ACTION_ID' } }
 explore: { only: [race] }`,

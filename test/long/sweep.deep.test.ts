@@ -64,7 +64,7 @@ describe.skipIf(!canRun)('the sweep (needs PostgreSQL, Redis and their Python cl
   function shopProject(action: string, processes: readonly string[]): string {
     return project(
       processes.map((name) => `${name}: ${shop} ${name}\n`).join(''),
-      `services: { db: { env: DATABASE_URL }, ${processes.includes('worker') ? 'queue: { env: REDIS_URL }' : ''} }`,
+      `services: { db: { env: DATABASE_URL, shareData: true }, ${processes.includes('worker') ? 'queue: { env: REDIS_URL, shareData: true }' : ''} }`,
       `cluster: { procfile: Procfile }
 setup: [{ run: ${shop} reset }]
 actions: { ${action}: { http: POST ${web}/${action}, settleWithin: 4s } }

@@ -480,7 +480,7 @@ it('a test keeps an ETCDCTL_ENDPOINTS that is the address of a declared service'
   write({
     Procfile: 'etcd: etcd\nweb: true',
     '.env': `ETCDCTL_ENDPOINTS=${service}`,
-    'clusterctl.yaml': 'services: { ext: { env: ETCDCTL_ENDPOINTS } }',
+    'clusterctl.yaml': 'services: { ext: { env: ETCDCTL_ENDPOINTS, shareData: true } }',
   });
   expect(reached(envOf(await open((await isolatedRun(defaultOptions)).options), 'web'))).toBe(service);
 });

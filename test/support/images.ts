@@ -1,18 +1,19 @@
 /** Builds container images from programs of this machine, because the engines of the tests cannot pull. */
-import { chmodSync, cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { programOnPath } from './real-etcd.ts';
 
 /**
  * Imports an image into Docker. It has busybox's tools in /bin, and the programs with their libraries in /usr/local/bin.
- * A program is a path, or a name on the PATH. `changes` are instructions of a Dockerfile.
+ * A program is a path, or a name on the PATH. `changes` are instructions of a Dockerfile. `files` keep their paths.
  */
 export async function importImage(
   name: string,
   programs: readonly string[],
   changes: readonly string[] = [],
+  files: { readonly copied?: readonly string[]; readonly written?: Readonly<Record<string, string>> } = {},
 ): Promise<void> {
   const root = mkdtempSync(join(tmpdir(), 'clusterctl-image-'));
   try {
@@ -23,6 +24,11 @@ export async function importImage(
     const { stdout: applets } = await execa({ lines: true })`busybox --list`;
     for (const applet of applets) if (applet !== 'busybox') symlinkSync('busybox', join(root, 'bin', applet));
     for (const program of programs) cpSync(pathOf(program), join(root, 'usr/local/bin', basename(program)));
+    for (const path of files.copied ?? []) await execa('cp', ['-rL', '--parents', resolve(path), root]);
+    for (const [path, text] of Object.entries(files.written ?? {})) {
+      mkdirSync(dirname(join(root, path)), { recursive: true });
+      writeFileSync(join(root, path), text);
+    }
     // ldd omits the loader of a program that has no libraries, so the shell's is always there.
     for (const program of ['/bin/sh', ...programs]) {
       const { stdout } = await execa('ldd', [pathOf(program)], { reject: false });

@@ -1,10 +1,10 @@
 /** Masks the passwords in the copies of a scenario that are shared, and restores them from the original. Pure. */
 import { isPair, isSeq, parseDocument, type Scalar, visit } from 'yaml';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import {
+  assignment,
+  assignmentsIn,
   credentialFieldsIn,
-  envFlagsIn,
   isSecretName,
   maskEnvFlags,
   maskPasswords,
@@ -12,7 +12,6 @@ import {
 } from '../../base/shown-url.ts';
 
 const mask = '***';
-const assignment = /(?<=^|\s)([A-Z_][A-Z\d_]*)(=["']?)([^\s"'$;]+)/g;
 const variable = /^(?:\w+[ :])?\$\{?[A-Z_]\w*\}?$/;
 
 /** A scalar value of a scenario, with its offsets in the text. */
@@ -70,13 +69,6 @@ function masked({ path, value }: Field): string {
   return maskPasswords(maskEnvFlags(value)).replace(assignment, (text, key: string, equals: string) =>
     isSecretName(key) && !text.includes(mask) ? key + equals + mask : text,
   );
-}
-
-/** Returns the variables that a command sets to literal values. */
-export function assignmentsIn(command: string): EnvironmentVariables {
-  const flags = envFlagsIn(command).map((word) => /^(\w+)(=)([^$].*)/s.exec(word));
-  const all = [...command.matchAll(assignment), ...flags.filter((flag) => flag !== null)];
-  return Object.fromEntries(all.map(([, name = '', , value]) => [name, value]));
 }
 
 function secretsIn(command: string): readonly string[] {

@@ -116,7 +116,10 @@ export async function perform(
       request.onResult?.(redactor.redact(performance.interruptedResult()));
       return null;
     }
-    return performance.isAbandoned ? 'retry' : redactor.redact(performance.result());
+    if (performance.isAbandoned) return 'retry';
+    const result = performance.result();
+    if (result.outcome !== 'passed') run.explainFailure();
+    return redactor.redact(result);
   } finally {
     await performance.close();
     unwatchLogs?.();

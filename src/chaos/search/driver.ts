@@ -25,6 +25,8 @@ export interface DriverOptions {
   readonly saved?: Pick<SavedFindings, 'fileWith' | 'seeds'>;
   /** Is called whenever the phase has planned trials, with the lines for the user. */
   onPlan(lines: readonly string[]): void;
+  /** Whether a check has shown that two stacks do not disturb each other, and they share no data. */
+  worksSideBySide(): boolean;
 }
 
 export interface Driver {

@@ -88,6 +88,7 @@ export class SearchEngine {
       causes: new Causes(),
       dispatcher: this.#dispatcher,
       onPlan: (lines) => this.#onPlan(lines),
+      worksSideBySide: () => this.#sideBySide?.type === 'independent' && options.jobLimit?.jobs !== 1,
     };
     this.#drivers = phases.map((phase) => this.#driverOf(phase));
   }

@@ -67,6 +67,8 @@ export class LiveDriver implements Driver {
   readonly #unconfirmed = new Map<Entry, Ran>();
   #startProblem: string | null = null;
   #failedStarts = 0;
+  /** A sweep has one stack at a time. */
+  #isWorking = false;
   #hasWatched: boolean;
   /** Is false once a repair has come late. */
   #sharesWaits = true;
@@ -82,7 +84,7 @@ export class LiveDriver implements Driver {
     this.#hasWatched = phase.watch === undefined;
     this.#options = options;
     this.ledger = new TrialLedger(phase, selection);
-    // Nothing has shown yet that two stacks work side by side.
+    // Nothing may have shown yet that two stacks work side by side.
     const queue = new SerialQueue();
     const repeat = (trial: readonly unknown[]) =>
       queue.run(async () => {
@@ -105,10 +107,14 @@ export class LiveDriver implements Driver {
   }
 
   nextJob(): RunnableJob | null {
-    if (!this.#fitsStack('planned')) return null;
+    if (this.#isWorking || !this.#fitsStack('planned')) return null;
     const priority = this.#hasWork('essential') ? 'essential' : 'planned';
-    const run = (share: Share) => this.#work(priority, share);
-    return { phase: this.phase, priority, expectedMs: this.neededMs(), isExclusive: true, run };
+    const run = (share: Share) => {
+      this.#isWorking = true;
+      return this.#work(priority, share).finally(() => (this.#isWorking = false));
+    };
+    const isExclusive = !this.#options.worksSideBySide();
+    return { phase: this.phase, priority, expectedMs: this.neededMs(), isExclusive, run };
   }
 
   #hasWork(tier: Tier): boolean {

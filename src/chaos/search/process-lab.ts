@@ -19,6 +19,7 @@ import { argumentsOfSelf } from '../../base/own-files.ts';
 import { endedText, endsTest, type Qualifier } from '../../base/qualifier.ts';
 import type { Redactor } from '../../base/redactor.ts';
 import { tryOr } from '../../base/try-or.ts';
+import type { DumpHandover } from '../../run/private-servers/dumps.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
 import { withoutPasswords } from '../evidence/scenario-copy.ts';
 import { writeEvidence } from '../evidence/write.ts';
@@ -53,6 +54,8 @@ export interface LabOptions {
   /** Whether the evidence of a run that has passed is kept, too. */
   readonly keepsAll: boolean;
   readonly interrupted: AbortSignal;
+  /** What the private servers of the runs begin with. */
+  readonly dumps: DumpHandover;
   /** Gets the line of each different warning and hint of the runs once, as soon as a run prints the line. */
   readonly warn: (line: string) => void;
 }
@@ -246,12 +249,15 @@ export class ProcessLab implements Lab {
     take: (item: Qualifier) => void,
   ): Promise<ScenarioResult | null> {
     const handover = pipeHandover();
+    const { dumps } = this.#options;
     // In our process group, a run would get Ctrl-C twice, and take the second Ctrl-C for an order to exit without
     // cleaning up.
     const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...flags, '--', file]), {
-      env: { ...process.env, ...handover.env },
+      env: { ...process.env, ...handover.env, ...dumps.env },
+      stdio: ['pipe', 'pipe', 'pipe', ...dumps.descriptors],
       detached: true,
     });
+    invariant(child.stdout !== null && child.stderr !== null, 'a trial has pipes');
     handover.send(child);
     const stop = () => child.kill('SIGTERM');
     interrupted.addEventListener('abort', stop);

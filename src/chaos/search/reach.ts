@@ -64,9 +64,10 @@ export function missedServers(topology: ReportedTopology, explore: ExplorePlan):
     .filter(isLocal);
 }
 
-/** Returns the missed servers that `notData` does not list either. */
+/** Returns the missed servers that are not private, and that `notData` does not list either. */
 export function unallowedServers(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
-  return missedServers(topology, explore).filter((address) => !includesAddress(explore.notData, address));
+  const shared = sharedServers(topology, explore);
+  return missedServers(topology, explore).filter((address) => shared.includes(address));
 }
 
 /** Returns the declared services that were not seen to be called, and are not left out. */
@@ -94,8 +95,12 @@ export function sharedServers(
   { notData }: ExplorePlan,
 ): readonly string[] {
   return [
-    ...participants.flatMap(({ name, isService }) => (isService && !notData.includes(name) ? name : [])),
-    ...undeclared.flatMap(({ address }) => (isLocal(address) && !includesAddress(notData, address) ? address : [])),
+    ...participants.flatMap(({ name, isService, isPrivate }) =>
+      isService && !isPrivate && !notData.includes(name) ? name : [],
+    ),
+    ...undeclared.flatMap(({ address, isPrivate }) =>
+      isLocal(address) && !isPrivate && !includesAddress(notData, address) ? address : [],
+    ),
   ];
 }
 

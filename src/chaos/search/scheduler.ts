@@ -24,7 +24,7 @@ export interface Job {
   readonly priority: Priority;
   /** With the start and the end of its stack. */
   readonly expectedMs: number;
-  /** It must run alone, as a live stack, which may share a database with any other. */
+  /** It must run alone, as a live stack until a check has shown that two stacks work side by side. */
   readonly isExclusive?: boolean;
   /** It needs no idle CPU time. */
   readonly mostlyWaits?: boolean;

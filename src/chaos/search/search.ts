@@ -20,15 +20,13 @@ export interface SearchRequest extends LabOptions {
   readonly forMs: number;
   /** The folder for the scenarios that are found. */
   readonly out: string;
-  /** The warnings about the servers that the settings name. The warnings have not been shown yet. */
-  readonly ofConfiguredHosts: readonly Qualifier[];
   readonly findingsMax?: number | undefined;
   readonly shard?: Shard | undefined;
   /** What a Raft is steered through. */
   readonly sequences: readonly SequenceFile[];
   readonly listener: SearchListener;
-  /** Resolves to the warnings about the servers that the first run has called, or to `declined` if the user says no. */
-  mayCall(topology: ReportedTopology): Promise<readonly Qualifier[] | 'declined'>;
+  /** Resolves to what ends the search if the first run has called another machine. */
+  otherHosts(topology: ReportedTopology): Promise<readonly Qualifier[]>;
 }
 
 /** The row of an election sequence and its file, with `steps` and `expect` as they are written. */

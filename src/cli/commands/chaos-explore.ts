@@ -21,7 +21,7 @@ import { answersFlags, answersLine } from '../../chaos/scenario/answers.ts';
 import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { withRaces } from '../../chaos/scenario/scenario.ts';
-import { calledHosts, configuredHosts } from '../../chaos/search/other-hosts.ts';
+import { otherHostQualifiers } from '../../chaos/search/called-hosts.ts';
 import { baselineLines, closingLines, failureLines, inconclusiveLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, sequencesText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
@@ -32,6 +32,7 @@ import { writeReport } from '../../chaos/search/write.ts';
 import { readSequences } from '../../chaos/sequence-files.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import type { RunPlan } from '../../run/plan.ts';
+import { dumpForSearch } from '../../run/private-servers/private-servers.ts';
 import { examplesFolder } from '../../run/programs.ts';
 import { reportAll } from '../../run/report.ts';
 import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
@@ -50,7 +51,6 @@ import {
   type Values,
   valueFlag,
 } from '../flags.ts';
-import { HostConsent } from '../host-consent.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { clusterFlags, readScenarios, withHints } from '../read-scenarios.ts';
 import { remoteFlags } from '../remote-flags.ts';
@@ -171,12 +171,12 @@ async function search(
       ? ''
       : '; no probes, so an outage goes unnoticed (add probes; without a load, ready checks do too)';
   if (!subject.isFromFlags) screen.note(`${file} with seed ${seed}${probes === '' ? noProbes : `; probes: ${probes}`}`);
-  const consent = new HostConsent(plan?.config.testHosts ?? [], screen, interrupted.signal);
-  const ofConfiguredHosts =
-    scenario.actions.length > 0 && plan !== null ? await consent.ask(await configuredHosts(plan)) : [];
-  if (ofConfiguredHosts === 'declined') {
+  const dumps = await dumpForSearch(plan, (text) => screen.note(text));
+  if (!dumps.ok) {
+    screen.close();
     if (flags.report === null) rmSync(folder, { recursive: true });
-    return interrupted.signal.aborted ? interruptedCode() : refuse(['no action was run']);
+    complain(dumps.error);
+    return exitCodes.inconclusive;
   }
   const explored = await runSearch({
     subject,
@@ -193,8 +193,8 @@ async function search(
     interrupted: interrupted.signal,
     sequences: readSequences(examplesFolder),
     listener: screen,
-    ofConfiguredHosts,
-    mayCall: async (topology) => consent.ask(await calledHosts(topology, consent.known)),
+    dumps: dumps.value,
+    otherHosts: (topology) => otherHostQualifiers(topology, plan),
     warn: (line) => screen.warn(line),
   }).finally(() => screen.close());
   if (explored.ok && !(flags.plan && explored.value.timeSpent !== undefined)) {

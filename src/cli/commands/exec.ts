@@ -26,6 +26,7 @@ import { filledIn, mentionedIn } from '../../supervisor/env-file/template.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable, neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import { shellWords } from '../../supervisor/process/direct-command.ts';
+import { movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { findRunHere } from '../control-target.ts';
@@ -131,12 +132,16 @@ export async function exec(
   }
   for (const text of unsetVariables(args.length > 0 ? '' : (ofEntry ?? program), templates, env))
     warn(qualifier('unset-variable', run === null ? `${text} (nothing runs here)` : text));
-  const [file, rest] = args.length > 0 ? [program, args] : ['/bin/sh', ['-c', ofEntry ?? program]];
+  // The files were read again, so they have the addresses of development.
+  const moves = ofRun?.moves ?? [];
+  const services = config.services.map(({ env: names }) => ({ env: names, addresses: [], fileValues: {} }));
+  const line = ofEntry === null ? program : movedCommand(ofEntry, moves);
+  const [file, rest] = args.length > 0 ? [program, args] : ['/bin/sh', ['-c', line]];
   // An entry runs in its own folder. Any other command runs where the user is.
   const ownFolder = settings.cwd === null ? undefined : resolve(configFolder(wanted), settings.cwd);
   const cwd = ofEntry === null ? here : ownFolder;
   const { runInForeground } = await import('../foreground.ts');
-  const child = runInForeground(file, rest, { ...env, ...ofTest }, cwd);
+  const child = runInForeground(file, rest, { ...env, ...movedVariables(env, moves, services), ...ofTest }, cwd);
   passSignalsOn(child);
   const code = await child.ended;
   etcd.value.close();

@@ -22,7 +22,8 @@ const details = `Runs CMD when all processes are ready, and exits with the code 
 124 if they are not ready within --timeout. A failure prints the last faults,
 exits and lines of the processes. Each run has its own state folder and free
 ports, which CMD finds in variables: clusterctl help variables.
-A test that would change the data of development is refused.
+It gets a private PostgreSQL and Redis. A test that would change other data
+of development is refused.
 Env files reach only the processes; for CMD too, write -- clusterctl exec CMD.`;
 
 /** The run is named by its own state folder, and lasts as long as the command. */
@@ -57,7 +58,7 @@ export const command = defineCommand({
 /** Resolves to the exit code of the command, or to the reason why the command never ran, as an exit code. */
 async function test({ words, flags, typed, settings }: Invocation<typeof ownFlags>): Promise<number> {
   if (words.join('').trim() === '') return misused('test needs a command: clusterctl test --members 3 -- npm test');
-  const options = { ...runOptions(flags), fsync: flags.fsync };
+  const options = { ...runOptions(flags), fsync: flags.fsync, hasTypedEnvFiles: typed.has('env') };
   if (procfileOf(options) === '-')
     return misused('test cannot read the Procfile from stdin, which belongs to the command: pass a file to -f');
   const [{ runInForeground }, { TestTask }] = await Promise.all([

@@ -14,7 +14,7 @@ import type { ProcessHandle } from '../model/processes.ts';
 import { callsOn } from '../model/read-only-calls.ts';
 import type { Outcome } from '../model/tools.ts';
 import { drops } from '../proxy/link-policy.ts';
-import type { Call } from '../proxy/proxy.ts';
+import type { Call, Redirect } from '../proxy/proxy.ts';
 import type { ProxyThread } from '../proxy/thread.ts';
 import { type Bypass, tcpBypasses, unixBypasses } from './bypasses.ts';
 import { directLinks } from './direct-connections.ts';
@@ -93,14 +93,17 @@ export class Relay {
     return !answer.ok || answer.value;
   }
 
-  /** Replaces the declared services. Open connections stay as they are. */
-  async setServices(services: readonly Service[]): Promise<void> {
+  /** Replaces the declared services, and the redirects of the tap. Open connections stay as they are. */
+  async setServices(services: readonly Service[], redirects: readonly Redirect[] = []): Promise<void> {
     this.#services = services;
     const local = services.map(async ({ name, addresses }) => ({
       name,
       addresses: (await Promise.all(addresses.map(localAddressesOf))).flat(),
     }));
-    await this.#proxy.ask('setServices', await Promise.all(local));
+    const resolved = redirects.map(async ({ from, to }) =>
+      (await localAddressesOf(from)).map((ip) => ({ from: ip, to })),
+    );
+    await this.#proxy.ask('setServices', await Promise.all(local), (await Promise.all(resolved)).flat());
   }
 
   /** Makes connections to these addresses of containers links to the process, also while the process is down. */

@@ -36,7 +36,7 @@ export interface ProxyCommands {
   addMembers(members: readonly FabricMember[]): Promise<{ readonly port: number; readonly password: string }>;
   portFor(call: Call, address: Address): Promise<number>;
   setRunning(name: string, isRunning: boolean): Promise<void>;
-  setServices(services: LinkProxy['services']): Promise<void>;
+  setServices(services: LinkProxy['services'], redirects: LinkProxy['redirects']): Promise<void>;
   /** Replaces the addresses at which the containers of a process are reached. */
   publish(name: string, addresses: readonly Address[]): void;
   outsideCalls(): readonly OutsideCall[];

@@ -108,8 +108,9 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     addMembers: async (members) => ({ port: await socks.addMembers(members), password }),
     portFor: (call, address) => ports.portFor(call, address),
     setRunning: (name, isRunning) => ports.setRunning(name, isRunning),
-    setServices(services) {
+    setServices(services, redirects) {
       proxy.services = services;
+      proxy.redirects = redirects;
       return ports.applyRules();
     },
     publish(name, addresses) {

@@ -1,6 +1,6 @@
 /**
- * Notices when a test reaches the development copy of one of its own entries. A scenario's faults then hit a server that
- * nobody uses. Costs nothing unless `start` runs such a copy.
+ * Notices when a test reaches the development copy of one of its own entries, or a server in whose place it has a private one. A
+ * scenario's faults then hit a server that nobody uses. Costs nothing unless there is such a server.
  */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
@@ -11,6 +11,7 @@ import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { isOfThisMachine } from '../../supervisor/services/network.ts';
 import { hasAddress, type Service, variablesWith } from '../../supervisor/services/service.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
+import type { PrivateServers } from '../private-servers/private-servers.ts';
 import { addressedText, type CopyPort, portsNamedBy, reachedText } from './address-rules.ts';
 import type { DevelopmentCopies } from './development-copies.ts';
 
@@ -18,7 +19,8 @@ const intervalMs = 1_000;
 
 export interface WatchedCallers {
   processes(): readonly SupervisedProcess[];
-  /** The user has consented to the addresses of these. */
+  readonly privateServers: Pick<PrivateServers, 'guardsAddresses' | 'harmOf'>;
+  /** The user has chosen the addresses of these. */
   services(): readonly Service[];
   /** Resolves to the connections that are open now, and to all earlier ones that are known. */
   calls(): Promise<readonly OutsideCall[]>;
@@ -45,13 +47,15 @@ export class CallWatch {
       this.#run.services().some((service) => hasAddress(service, { host: 'localhost', port }));
     this.#ports = ports.flat().filter((copy) => !isDeclared(copy));
     this.#onReached = onReached;
-    if (this.#ports.length > 0) this.#watching ??= this.#watch();
+    if (this.#hasWork) this.#watching ??= this.#watch();
   }
 
   /** Resolves when the connections that are open now have been judged. Never rejects. */
   async look(): Promise<void> {
-    if (this.#ports.length === 0 || this.#closed.signal.aborted) return;
+    if (!this.#hasWork || this.#closed.signal.aborted) return;
     for (const call of await this.#looks.run(() => this.#run.calls().catch(() => []))) {
+      const harm = this.#run.privateServers.harmOf(call);
+      if (harm !== null) return this.#onReached(harm);
       const copy = this.#ports.find(({ port }) => port === call.port);
       if (copy === undefined || !(isLocalhost(call.host) || isOfThisMachine(call.host))) continue;
       this.#onReached(reachedText(call.caller, copy, this.#variablesOf(call.caller, copy)));
@@ -81,6 +85,10 @@ export class CallWatch {
   async close(): Promise<void> {
     this.#closed.abort();
     await this.#watching;
+  }
+
+  get #hasWork(): boolean {
+    return this.#ports.length > 0 || this.#run.privateServers.guardsAddresses;
   }
 
   async #watch(): Promise<void> {

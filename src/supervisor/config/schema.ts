@@ -221,7 +221,7 @@ export const configSchema = z
       testHosts: z
         .array(z.string({ error: testHostsError }), { error: testHostsError })
         .optional()
-        .describe('Other machines that the actions of chaos explore may write to without asking'),
+        .describe('Other machines that tests may write to'),
       services: z
         .record(shortName, serviceSchema, {
           error: 'expected services by their names, as in { cache: localhost:6379 }',

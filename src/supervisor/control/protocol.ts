@@ -29,6 +29,7 @@ import type { FaultFacts, Observation, RunEvent, ServiceFacts, UndeclaredAddress
 import type { Address } from '../participant.ts';
 import type { ScreenSnapshot, TerminalSize } from '../process/leader.ts';
 import type { Exit } from '../process/machine.ts';
+import type { Move } from '../services/moved-addresses.ts';
 import type { Source } from './path.ts';
 
 export const controlCommands = [
@@ -101,6 +102,8 @@ export interface RunEnvironment {
   readonly stateDir: string;
   /** The bytes of the files that are pipes, in base64, by their paths. Absent if there are none. */
   readonly pipes?: Readonly<Record<string, string>>;
+  /** The addresses of development that a test has replaced. Absent if there are none. */
+  readonly moves?: readonly Move[];
 }
 
 /** What a process of `start` uses, and a test beside `start` must leave alone. Commands may hold secrets, so commands appear as digests. */

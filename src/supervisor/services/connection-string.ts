@@ -28,11 +28,16 @@ export function parseConnectionString(text: string, defaultHost = 'localhost'): 
   if (text.length > lengthMax) return err(`expected at most ${lengthMax} characters`);
   if (/^\d+$/.test(text)) return single(defaultHost, text, ({ port }) => String(port));
   if (text.startsWith('/')) return onSockets(text, [text]);
-  const [prefix, scheme] = /^(?:jdbc:|r2dbc:)?([a-z][\w+.-]*):\/\//i.exec(text) ?? [];
-  if (prefix !== undefined && scheme !== undefined) return parseUrl(text, scheme.toLowerCase(), prefix.length);
+  const scheme = schemeOf(text);
+  if (scheme !== null) return parseUrl(text, scheme, text.indexOf('://') + '://'.length);
   const [, before, hosts] = /^((?:.*@)?tcp\()([^()]+)\)/.exec(text) ?? [];
   if (before !== undefined && hosts !== undefined) return parseHosts(text, before.length, hosts, 3306);
   return text.includes('=') ? parseKeywords(text) : parseHosts(text, 0, text, undefined);
+}
+
+/** Returns the scheme of a URL in lower case, without `jdbc:`. Null if the text is no URL. */
+export function schemeOf(text: string): string | null {
+  return /^(?:jdbc:|r2dbc:)?([a-z][\w+.-]*):\/\//i.exec(text)?.[1]?.toLowerCase() ?? null;
 }
 
 export function formatAddress({ host, port }: Address): string {

@@ -18,6 +18,12 @@ const variable = z.string({ error: variableError }).regex(/^[A-Za-z_]\w*$/, { er
 const fileError = 'expected a file, or a list of files';
 const file = words('Relative to this file', fileError);
 
+const databasesError = 'expected a list of databases, as in [shop]';
+
+function login(key: string): z.ZodOptional<z.ZodString> {
+  return z.string({ error: `expected a ${key} in quotes, or a variable such as $DB_${key.toUpperCase()}` }).optional();
+}
+
 const keys = {
   address: z.union([address, port], { error: serviceError }).optional().describe('Where it listens'),
   env: z
@@ -28,6 +34,16 @@ const keys = {
     .union([file, z.array(file)], { error: fileError })
     .optional()
     .describe('Env files that the application loads itself; the first that has the variable wins'),
+  user: login('user').describe('The user as which a test reads it; `$NAME` takes a variable'),
+  password: login('password').describe('The password of that user; `$NAME` takes a variable'),
+  databases: z
+    .array(z.string({ error: databasesError }).min(1, { error: databasesError }), { error: databasesError })
+    .optional()
+    .describe('The databases of PostgreSQL that a test gets a copy of'),
+  shareData: z
+    .boolean({ error: 'expected true or false' })
+    .optional()
+    .describe('Tests use this server itself, and change its data'),
 };
 export const serviceKeys = Object.keys(keys);
 
@@ -41,6 +57,6 @@ export const serviceSchema = z.union(
 );
 
 export function toService(name: string, raw: z.output<typeof serviceSchema>): ServiceSetting {
-  const { address, env = [], envFile = [] } = typeof raw === 'object' ? raw : { address: raw };
-  return { name, address: address?.toString() ?? null, env: [env].flat(), envFiles: [envFile].flat() };
+  const { address, env = [], envFile = [], ...data } = typeof raw === 'object' ? raw : { address: raw };
+  return { ...data, name, address: address?.toString() ?? null, env: [env].flat(), envFiles: [envFile].flat() };
 }

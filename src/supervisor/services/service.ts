@@ -5,8 +5,16 @@ import type { ServiceFacts } from '../observe/model.ts';
 import type { Address, Participant } from '../participant.ts';
 import { type ConnectionString, isSameAddress, parseConnectionString } from './connection-string.ts';
 
+/** What a test needs to know to copy a service, or to use it as it is. `user` and `password` may be references such as `$DB_USER`. */
+export interface ServiceData {
+  readonly user?: string | undefined;
+  readonly password?: string | undefined;
+  readonly databases?: readonly string[] | undefined;
+  readonly shareData?: boolean | undefined;
+}
+
 /** A service as `clusterctl.yaml` declares it. It has an address, variables, or both. */
-export interface ServiceSetting {
+export interface ServiceSetting extends ServiceData {
   readonly name: string;
   readonly address: string | null;
   /** The names of the variables that hold its address. */
@@ -15,16 +23,24 @@ export interface ServiceSetting {
   readonly envFiles: readonly string[];
 }
 
-export interface Service extends Pick<ServiceSetting, 'name' | 'env'>, Pick<ConnectionString, 'addresses' | 'sockets'> {
+export interface Service
+  extends ServiceData,
+    Pick<ServiceSetting, 'name' | 'env'>,
+    Pick<ConnectionString, 'addresses' | 'sockets'> {
   /** The values of its variables in its env files. They may hold passwords. */
   readonly fileValues: EnvironmentVariables;
+  /** Present if its addresses are those that a test has in place of development's. */
+  readonly isPrivate?: true;
   /** Present if none of its variables is set. It then has no address, and is down. */
   readonly unset?: { readonly message: string; readonly hint: string };
 }
 
+/** What tells which variables hold the addresses of a service. */
+export type ServiceVariables = Pick<Service, 'env' | 'addresses' | 'fileValues'>;
+
 /** Finds the addresses of a service in the environments of the processes. The error begins with the key at fault. */
 export function resolveService(
-  { name, address, env, envFiles }: ServiceSetting,
+  { name, address, env, envFiles, ...data }: ServiceSetting,
   environments: readonly EnvironmentVariables[],
   fileValues: EnvironmentVariables,
   others: readonly Service[],
@@ -48,11 +64,11 @@ export function resolveService(
     return err(
       `services.${name}: ${twin.name} has the same address: declare one service, and list all variables in its env`,
     );
-  return ok({ name, env, addresses, sockets: [...sockets], fileValues });
+  return ok({ ...data, name, env, addresses, sockets: [...sockets], fileValues });
 }
 
-export function serviceParticipant({ name, addresses }: Service): Participant {
-  return { name, entry: name, addresses, isService: true };
+export function serviceParticipant({ name, addresses, isPrivate }: Service): Participant {
+  return { name, entry: name, addresses, isService: true, ...(isPrivate && { isPrivate }) };
 }
 
 /** Returns a message for each service whose variables are not set. */
@@ -96,7 +112,7 @@ export function variablesWith(address: Address, environment: EnvironmentVariable
  * variables, these are all that hold one of its addresses.
  */
 export function redirectedVariables(
-  service: Service,
+  service: ServiceVariables,
   environment: EnvironmentVariables,
   map: (address: Address) => Address,
 ): Readonly<Record<string, string>> {

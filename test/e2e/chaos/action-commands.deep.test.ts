@@ -27,7 +27,7 @@ async function shop(context: TestContext, command: string, env: Readonly<Record<
   const files = {
     Procfile: 'web: node web.cjs\n',
     'web.cjs': web,
-    'clusterctl.yaml': `services: { store: { env: STORE_URL } }\nprocesses: { web: { port: ${webPort}, ready: port } }`,
+    'clusterctl.yaml': `services: { store: { env: STORE_URL, shareData: true } }\nprocesses: { web: { port: ${webPort}, ready: port } }`,
     'shop.yaml': `cluster: { procfile: Procfile }
 actions: { buy: { exec: '${command}', atomic: true, settleWithin: 300ms } }
 settle: 0s

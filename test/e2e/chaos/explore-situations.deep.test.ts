@@ -61,7 +61,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
   it('names a service that is down when a process does not start', async (test) => {
     const files = application('process.exit(1);', 'only: [db]');
     const [port] = await freePorts(1);
-    files['clusterctl.yaml'] += `\nservices: { mail: ${port} }`;
+    files['clusterctl.yaml'] += `\nservices: { mail: { address: ${port}, shareData: true } }`;
     expect(await chaosProject(test, files).chaos('explore a.yaml', 3)).toContain(
       `the service mail at localhost:${port} is down`,
     );

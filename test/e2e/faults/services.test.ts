@@ -11,7 +11,7 @@ it.each(whyNoTap === null ? ['on', ...(isFull ? ['off'] : [])] : ['off'])(
   async (tap) => {
     const db = await echoService();
     const url = `postgres://user:hunter2@127.0.0.1:${db.port}/app`;
-    const procfile = echoProject('services: { db: { env: DB_URL } }');
+    const procfile = echoProject('services: { db: { env: DB_URL, shareData: true } }');
     await using run = await FaultRun.start({ procfile, links: true, env: { CLUSTERCTL_TAP: tap, DB_URL: url } });
     await until(() => db.heard('web', 0) && run.log('web').includes('url '));
     expect(run.log('web').includes(url)).toBe(tap === 'on');
@@ -57,7 +57,7 @@ it('without the tap, a fault reports a process that does not read the address fr
 }, async () => {
   const db = await echoService();
   const url = `postgres://127.0.0.1:${db.port}`;
-  const procfile = echoProject(`services: { db: { env: UNUSED_URL } }`);
+  const procfile = echoProject(`services: { db: { env: UNUSED_URL, shareData: true } }`);
   const env = { CLUSTERCTL_TAP: 'off', DB_URL: url, UNUSED_URL: url };
   const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => emitWarning.mockRestore());

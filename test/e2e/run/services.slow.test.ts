@@ -11,7 +11,9 @@ it("dependsOn waits for a service and logs why, a restart does not wait, and sta
   const db = await echoService();
   db.close();
   const address = `127.0.0.1:${db.port}`;
-  const procfile = echoProject(`services: { db: ${address} }\nprocesses: { web: { dependsOn: [db] } }`);
+  const procfile = echoProject(
+    `services: { db: { address: ${address}, shareData: true } }\nprocesses: { web: { dependsOn: [db] } }`,
+  );
   const marker = join(dirname(procfile), 'started');
   appendFileSync(procfile, `last: touch ${marker}; exec sleep 600\n`);
   const starting = FaultRun.start({ procfile, env: { DB_URL: `redis://${address}` } });
@@ -34,7 +36,7 @@ it("dependsOn waits for a service and logs why, a restart does not wait, and sta
 it.each(['auto', 'off'])('with the tap %s, status prints the lines that declare a called address', async (tap) => {
   const db = await echoService();
   const procfile = echoProject('{}');
-  const env = { CLUSTERCTL_TAP: tap, DB_URL: `redis://127.0.0.1:${db.port}` };
+  const env = { CLUSTERCTL_TAP: tap, CLUSTERCTL_SHARE_DATA: '1', DB_URL: `redis://127.0.0.1:${db.port}` };
   await using run = await FaultRun.start({ procfile, links: true, env });
   await until(() => db.heard('web', 0) && db.heard('worker', 0));
   const { stdout } = await run.command('status');
@@ -53,7 +55,7 @@ it.each(['auto', 'off'])('with the tap %s, status prints the lines that declare 
 it('a fault is not effective while another connection bypasses the relay', async () => {
   const db = await echoService();
   const url = `redis://127.0.0.1:${db.port}`;
-  const procfile = echoProject('services: { db: { env: DB_URL } }');
+  const procfile = echoProject('services: { db: { env: DB_URL, shareData: true } }');
   const client = `node ${dirname(procfile)}/client.cjs`;
   writeFileSync(procfile, `web: ${client} relayed & DB_URL=${url} ${client} direct\n`);
   await using run = await FaultRun.start({ procfile, links: true, env: { CLUSTERCTL_TAP: 'off', DB_URL: url } });
@@ -71,7 +73,8 @@ it('a scenario turns on the relay for a service, and its evidence has no passwor
     Procfile: 'web: node client.cjs web | { read url; cat; }\n',
     'client.cjs': echoClient,
     'app.env': `DB_URL=redis://:hunter2@127.0.0.1:${db.port}\n`,
-    'clusterctl.yaml': 'services: { db: { env: DB_URL } }\ndefaults: { envFile: app.env, ready: { log: ^web } }',
+    'clusterctl.yaml':
+      'services: { db: { env: DB_URL, shareData: true } }\ndefaults: { envFile: app.env, ready: { log: ^web } }',
   };
   const { cwd, run } = scenarioFolder(context, files, 'settle: 100ms\nsteps: [{ fault: partition --link web=db }]');
   expect(await run()).toMatch(/exit 0$/);

@@ -175,7 +175,7 @@ it('etcdctl in a test without members is refused, unless it has --endpoints', as
 it('an etcdctl step in a test without members gets the ETCDCTL_ENDPOINTS of a declared service', async () => {
   write('Procfile', 'app: exec sleep 1000');
   write('.env', `ETCDCTL_ENDPOINTS=${url}`);
-  write('clusterctl.yaml', 'services: { etcd: { env: ETCDCTL_ENDPOINTS } }');
+  write('clusterctl.yaml', 'services: { etcd: { env: ETCDCTL_ENDPOINTS, shareData: true } }');
   const steps = [{ etcdctl: 'version && echo "$ETCDCTL_ENDPOINTS" > reached' }];
   write('s.yaml', stringify({ cluster: { procfile: 'Procfile' }, settle: '0s', steps }));
   const server = createServer((socket) => socket.on('error', () => {}).resume()).listen(
@@ -312,7 +312,7 @@ describe('beside the development copies of its entries', () => {
     await expectRefusal('clusterctl chaos run s.yaml', `web may reach localhost:${db} (DB_URL)`);
     await expectEnd('clusterctl chaos run s.yaml', 'reaches-development');
     write('.env', `DB_URL=tcp://localhost:${db}`);
-    settings(undefined, undefined, 'services: { shared: { env: DB_URL } }');
+    settings(undefined, undefined, 'services: { shared: { env: DB_URL, shareData: true } }');
     expect(await succeed('clusterctl chaos run s.yaml')).not.toContain('clusterctl start');
   }, 240_000);
 });

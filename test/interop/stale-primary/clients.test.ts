@@ -34,7 +34,7 @@ describe.skipIf(!hasServers)('clients of services (needs postgresql, redis-serve
       writeFileSync(procfile, [...lines, `secure: PGSSLMODE=require ${writer} postgres stuck\n`].join('\n'));
       writeFileSync(
         join(folder, 'clusterctl.yaml'),
-        'services: { postgres: { env: DATABASE_URL }, redis: { env: REDIS_URL } }',
+        'services: { postgres: { env: DATABASE_URL, shareData: true }, redis: { env: REDIS_URL, shareData: true } }',
       );
       await using run = await FaultRun.start({ procfile, links: true, env: { ...urls, CLUSTERCTL_TAP: tap } });
       const outcomes = (name: string, sinceMs: number) =>

@@ -3,13 +3,12 @@
 import { unescape as decodePercents } from 'node:querystring';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { Redactor } from '../../../base/redactor.ts';
-import { credentialFieldsIn, isSecretName, passwordsIn } from '../../../base/shown-url.ts';
+import { assignmentsIn, credentialFieldsIn, isSecretName, passwordsIn } from '../../../base/shown-url.ts';
 import { headlessOptions } from '../../../run/headless.ts';
 import { planRun, type RunPlan } from '../../../run/plan.ts';
-import { processSettings, settingsEnv } from '../../../run/process-settings.ts';
-import { filledIn } from '../../../supervisor/env-file/template.ts';
+import { environmentsOf } from '../../../run/process-settings.ts';
 import { requestSecrets } from '../../../supervisor/ready/request.ts';
-import { assignmentsIn, scenarioPasswords } from '../../evidence/scenario-copy.ts';
+import { scenarioPasswords } from '../../evidence/scenario-copy.ts';
 import { checksIn } from '../../scenario/references.ts';
 import type { ScenarioFile } from '../../scenario-file.ts';
 import { plannedEnvironment } from './request-variables.ts';
@@ -41,14 +40,6 @@ export function redactorOf({ scenario, text }: ScenarioFile, plan: RunPlan | nul
   // Results refer to these by name, as to a process `postgres` whose user has the same name.
   const names = [...specs, ...(plan?.services ?? []), ...scenario.probes, ...scenario.actions].map(({ name }) => name);
   return new Redactor([...sent, ...credentials].filter((secret) => !names.some((name) => name.includes(secret))));
-}
-
-export function environmentsOf({ planned, config, options, environment }: RunPlan): readonly EnvironmentVariables[] {
-  const own = planned.specs.flatMap((spec) => [
-    spec.env,
-    filledIn(settingsEnv(processSettings(spec, config, options).all, environment), {}),
-  ]);
-  return [environment, ...own];
 }
 
 /** Returns the values of variables that are named like credentials, also each of a list, and the passwords in all values. */

@@ -9,6 +9,7 @@ import { connect, createServer, isIP, type Server, type Socket } from 'node:net'
 import { listeningAmong } from '../../../base/system/proc-net.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import type { Address } from '../../../supervisor/participant.ts';
+import { isSameAddress } from '../../../supervisor/services/connection-string.ts';
 import { connectionError, isOfThisMachine } from '../../../supervisor/services/network.ts';
 import { hasAddress } from '../../../supervisor/services/service.ts';
 import type { OutsideCall } from '../../../supervisor/services/undeclared.ts';
@@ -143,6 +144,8 @@ export class Tap {
   }
 
   async #route(request: Request): Promise<number> {
+    const redirect = this.#proxy.redirects.find(({ from }) => isSameAddress(from, request));
+    if (redirect !== undefined) return this.#redirect(request, redirect.to);
     const { caller, host, port, inode } = request;
     const service = this.#proxy.services.find((candidate) => hasAddress(candidate, request));
     const container = this.#proxy.published.find(({ addresses }) => addresses.some((own) => leadsTo(request, own)));
@@ -151,17 +154,36 @@ export class Tap {
       remember(this.#outsideCalls, `${caller} ${host} ${port}`, { caller, host, port });
     if (server === null || server === caller) return direct;
     const call = { caller, server };
-    const rules = this.#proxy.rulesOf(call);
-    if (isRefused(rules, true)) {
-      this.#proxy.countRefusal(call);
-      return refuse;
-    }
-    if (this.#proxy.dropsPackets(call)) this.#proxy.countCut(call);
+    if (!this.#admits(call)) return refuse;
     // Docker can publish a port by firewall rules alone, without a listening socket.
     const isUp =
       inode !== 0 || ((service ?? container) !== undefined && (await connectionError({ host, port }, 1)) === null);
     // Without a listener, the launcher gets the error directly from the kernel.
-    return isRefused(rules, isUp) ? direct : this.#portFor(call, request);
+    return isRefused(this.#proxy.rulesOf(call), isUp) ? direct : this.#portFor(call, request, { host, port });
+  }
+
+  /** Never responds with `direct`, which would reach development. */
+  async #redirect(request: Request, to: Address | null): Promise<number> {
+    const { caller } = request;
+    const service = to === null ? undefined : this.#proxy.services.find((candidate) => hasAddress(candidate, to));
+    if (to === null || service === undefined) {
+      const { host, port } = to ?? request;
+      remember(this.#outsideCalls, `${caller} ${host} ${port}`, { caller, host, port });
+      // The launcher changes only the port. A client that has tried ::1 for localhost goes on to 127.0.0.1.
+      return to?.host === request.host ? to.port : refuse;
+    }
+    const call = { caller, server: service.name };
+    return this.#admits(call) ? this.#portFor(call, { ...request, sourcePort: 0 }, to) : refuse;
+  }
+
+  /** Counts an attempt that a fault hits. Returns false if the fault refuses it. */
+  #admits(call: Call): boolean {
+    if (isRefused(this.#proxy.rulesOf(call), true)) {
+      this.#proxy.countRefusal(call);
+      return false;
+    }
+    if (this.#proxy.dropsPackets(call)) this.#proxy.countCut(call);
+    return true;
   }
 
   /** Returns the process that listens at the address. If none does now, returns the last one that did. */
@@ -178,9 +200,9 @@ export class Tap {
     return owner;
   }
 
-  async #portFor(call: Call, { host, port, sourcePort }: Request): Promise<number> {
+  async #portFor(call: Call, { host, port, sourcePort }: Request, target: Address): Promise<number> {
     const key = `${call.caller} ${call.server} ${host} ${port}`;
-    const listener = this.#listeners.get(key) ?? this.#newListener(call, { host, port });
+    const listener = this.#listeners.get(key) ?? this.#newListener(call, host, target);
     const oldest = remember(this.#listeners, key, listener);
     if (oldest !== undefined) this.#proxy.closePort(oldest.server);
     if (sourcePort !== 0 && listener.sourcePorts.push(sourcePort) > sourcePortsMax) listener.sourcePorts.shift();
@@ -191,11 +213,10 @@ export class Tap {
   }
 
   /**
-   * Listens at the server's host, so that both ends see the hosts that they would see without the tap. A connection
+   * Listens at the host that was called, so that both ends see the hosts that they would see without the tap. A connection
    * that cannot be relayed is refused, because it would escape all faults.
    */
-  #newListener(call: Call, address: Address): Listener {
-    const { host } = address;
+  #newListener(call: Call, host: string, address: Address): Listener {
     const usualSource = host.startsWith('127.') ? '127.0.0.1' : host;
     const sourcePorts: number[] = [];
     const server = createServer(socketOptions, (socket) => {

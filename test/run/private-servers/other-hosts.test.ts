@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { calledHosts, hostsIn } from '../../../src/chaos/search/other-hosts.ts';
+import { calledHosts, otherHostQualifiers } from '../../../src/chaos/search/called-hosts.ts';
+import { hostsIn } from '../../../src/run/private-servers/other-hosts.ts';
 
 it.each([
   ['DATABASE_URL', 'postgres://app:pw@db.example/app', ['db.example']],
@@ -21,4 +22,7 @@ it('names the other machines that a run has called, unless they are known', asyn
   }));
   const topology = { participants: [], tasks: [], calls: [], processes: [], undeclared };
   expect(await calledHosts(topology, ['192.0.2.2'])).toEqual([{ host: '192.0.2.1', source: 'called by web' }]);
+  expect(await otherHostQualifiers(topology, null)).toMatchObject([
+    { code: 'other-host', text: expect.stringContaining('testHosts: ["192.0.2.1"') },
+  ]);
 });

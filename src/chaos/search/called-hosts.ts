@@ -1,0 +1,36 @@
+/** Ends a search whose application calls another machine, which its actions could fill with test data and mails. */
+import { lookup } from 'node:dns/promises';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import type { RunPlan } from '../../run/plan.ts';
+import { allowedHosts, elsewhere, type OtherHost, testHostsRemedy } from '../../run/private-servers/other-hosts.ts';
+import type { ReportedTopology } from '../topology.ts';
+import { hostOf } from './reach.ts';
+
+export async function otherHostQualifiers(
+  topology: ReportedTopology,
+  plan: RunPlan | null,
+): Promise<readonly Qualifier[]> {
+  const hosts = await calledHosts(topology, plan === null ? [] : allowedHosts(plan));
+  if (hosts.length === 0) return [];
+  const list = hosts.map(({ host, source }) => `${host} (${source})`).join(', ');
+  const remedy = testHostsRemedy(hosts, plan?.config.testHosts ?? []);
+  return [
+    qualifier(
+      'other-host',
+      `not on this machine: ${list}. The search runs each action hundreds of times, with its mails and half-done writes: ${remedy}`,
+    ),
+  ];
+}
+
+/** Resolves to the other machines that a run has called. Connections show only IP addresses, so the `allowed` hosts are resolved. */
+export async function calledHosts(
+  { undeclared = [] }: ReportedTopology,
+  allowed: readonly string[],
+): Promise<readonly OtherHost[]> {
+  const called = await elsewhere(
+    undeclared.map(({ address, callers }) => ({ host: hostOf(address), source: `called by ${callers.join(', ')}` })),
+  );
+  if (called.length === 0) return [];
+  const resolved = await Promise.all(allowed.map((host) => lookup(host, { all: true }).catch(() => [])));
+  return called.filter(({ host }) => !resolved.flat().some(({ address }) => address === host));
+}

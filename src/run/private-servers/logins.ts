@@ -1,0 +1,73 @@
+/** Collects the logins that the files have for a server. Pure. */
+import { unescape as decodePercents } from 'node:querystring';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { schemeOf } from '../../supervisor/services/connection-string.ts';
+import type { OutsideServer } from './outside-servers.ts';
+
+/** An empty text means that the files do not say. */
+export interface Login {
+  readonly user: string;
+  readonly password: string;
+  readonly database: string;
+}
+
+export interface Logins {
+  /** That of the keys `user` and `password`. Null if the service has neither. */
+  readonly ofService: Login | null;
+  readonly ofUrls: readonly Login[];
+  /** The key `databases`. */
+  readonly databases: readonly string[] | null;
+}
+
+/** `environments` have the variables to which `user` and `password` may refer. Fails if such a variable is not set. */
+export function loginsOf(
+  { service, mentions }: OutsideServer,
+  environments: readonly EnvironmentVariables[],
+): Result<Logins, string> {
+  const login = { user: '', password: '', database: '' };
+  for (const key of ['user', 'password'] as const) {
+    const written = service?.[key] ?? '';
+    // Only a whole value is a reference, because passwords have dollar signs.
+    const [, bare, braced] = /^\$(?:([A-Za-z_]\w*)|\{(\w+)\})$/.exec(written) ?? [];
+    const name = bare ?? braced;
+    const values = [...environments, service?.fileValues ?? {}].map((env) => env[name ?? '']);
+    const value = name === undefined ? written : values.find((found) => found !== undefined);
+    if (value === undefined) return err(`its ${key} refers to a variable that is not set: set it, or correct ${key}`);
+    login[key] = value;
+  }
+  const ofUrls = mentions.flatMap(({ text }) => (text === null ? [] : loginIn(text)));
+  const isGiven = service?.user !== undefined || service?.password !== undefined;
+  const user = login.user || (ofUrls.find((own) => own.user !== '')?.user ?? '');
+  const password = service?.password === undefined ? ofUrls.find((own) => own.user === user)?.password : login.password;
+  return ok({
+    ofService: isGiven ? { ...login, user, password: password ?? '' } : null,
+    ofUrls,
+    databases: service?.databases ?? null,
+  });
+}
+
+/** Reads a URL, or the keywords of libpq or ADO.NET. */
+export function loginIn(text: string): Login {
+  if (schemeOf(text) === null) {
+    const keyword = (names: string): string => {
+      const found = new RegExp(`(?:^|[\\s;])(?:${names})=(?:'([^']*)'|([^\\s;]*))`, 'i').exec(text);
+      return found?.[1] ?? found?.[2] ?? '';
+    };
+    return {
+      user: keyword('user|username|user id'),
+      password: keyword('password'),
+      database: keyword('dbname|database'),
+    };
+  }
+  // Passwords often have an unescaped `/` or `#`, and parameters an `@`.
+  const [beforeParameters = ''] = text.split(/[?;]\w+=/);
+  const parameters = new URLSearchParams(text.slice(beforeParameters.length).replace(/^;/, ''));
+  const [, user = '', password = '', database = ''] =
+    /:\/\/(?:([^:]*)(?::(.*))?@)?[^/@]*(?:\/([^?#@]*))?[^@]*$/s.exec(beforeParameters) ?? [];
+  return {
+    user: parameters.get('user') ?? decodePercents(user),
+    password: parameters.get('password') ?? decodePercents(password),
+    database: parameters.get('dbname') ?? decodePercents(database),
+  };
+}

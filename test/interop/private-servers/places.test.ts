@@ -1,0 +1,32 @@
+/** Tests of an application beside real servers of this machine. test/engines has the same for containers. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Development, hasDevelopmentServers, startDevelopment } from '../../support/development-servers.ts';
+import { ownDataTable } from '../../support/own-data-table.ts';
+import { UserRuns } from '../../support/user-runs.ts';
+
+describe.skipIf(!hasDevelopmentServers).each([
+  ['this user', 65_534],
+  ['another user', 1],
+])('servers of %s', (_, uid) => {
+  const runs = new UserRuns();
+  let development: Development;
+  beforeAll(async () => {
+    development = await startDevelopment(uid);
+  });
+  afterAll(async () => {
+    await development[Symbol.asyncDispose]();
+    runs.remove();
+  });
+
+  ownDataTable(runs, () => development);
+
+  it('a bypass changes the checksum', async () => {
+    const before = await development.checksum();
+    await using run = runs.open({
+      files: { '.env': development.dotenv, Procfile: 'web: exec sleep 600' },
+      env: { CLUSTERCTL_SHARE_DATA: '1' },
+    });
+    await run.clusterctl(`test -- ../bin/clusterctl exec 'redis-cli -u $REDIS_URL del jobs'`);
+    expect(await development.checksum()).not.toBe(before);
+  });
+});
