@@ -142,6 +142,7 @@ export class Run {
       cwd,
       env: {
         PATH: process.env['PATH'],
+        CLUSTERCTL_RECOVERY: process.env['CLUSTERCTL_RECOVERY'],
         XDG_CACHE_HOME: cacheHome,
         XDG_RUNTIME_DIR: join(installation.folder, 'run'),
         XDG_STATE_HOME: join(installation.folder, 'state'),

@@ -119,7 +119,15 @@ export class TestMember implements AsyncDisposable {
         ...extraFlags,
       ],
       // The sockets of unix URLs are files in the working directory.
-      { stdio: ['ignore', 'pipe', 'pipe'], env: { PATH: process.env['PATH'] ?? '', ...options.env }, cwd: this.folder },
+      {
+        stdio: ['ignore', 'pipe', 'pipe'],
+        env: {
+          PATH: process.env['PATH'] ?? '',
+          CLUSTERCTL_RECOVERY: process.env['CLUSTERCTL_RECOVERY'],
+          ...options.env,
+        },
+        cwd: this.folder,
+      },
     );
     this.process = child;
     const from = this.log.length;
