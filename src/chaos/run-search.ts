@@ -1,6 +1,5 @@
 /** Runs `chaos explore` from its first run to the result: learns the application, chooses the phases, and starts the engine. */
 
-import { join } from 'node:path';
 import type { Complaint } from '../base/files/checked-yaml.ts';
 import { qualifier, qualifiersOf, underPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
@@ -10,20 +9,20 @@ import { historyClock } from './clock.ts';
 import { awaitedEtcdOf } from './etcd-uses.ts';
 import { causesOf } from './evidence/causes.ts';
 import { callKind } from './phases/calls/kind.ts';
+import { databaseKind } from './phases/databases/kind.ts';
 import { faultKind } from './phases/faults/kind.ts';
 import { powerKind } from './phases/power/kind.ts';
 import { raceKind } from './phases/races/kind.ts';
-import { stalePrimaryKind } from './phases/stale-primary/kind.ts';
 import { comparisonLines } from './result/write-comparison.ts';
 import { Deadline } from './search/deadline.ts';
 import { type EngineListener, SearchEngine } from './search/engine.ts';
 import type { Ran } from './search/lab.ts';
 import { breaksGuarantee, learn, protectData, refuseUndeclared, runInTurn } from './search/learn.ts';
-import type { Failure, Phase } from './search/phase.ts';
+import type { Phase } from './search/phase.ts';
 import { ProcessLab } from './search/process-lab.ts';
 import { gapsOf, reachBlockers, reachOf, sharedServers, unusedServices } from './search/reach.ts';
 import { detailLines, updateLines } from './search/report.ts';
-import { type Exploration, learnedText, notesFolder, qualifierFields } from './search/result.ts';
+import { type Exploration, learnedText, qualifierFields } from './search/result.ts';
 import { SavedFindings } from './search/saved-findings.ts';
 import type { PhaseKind, Search, SearchRequest } from './search/search.ts';
 import { TrialSelection, triesOnlyCalls } from './search/selection.ts';
@@ -35,7 +34,7 @@ import { testsOnlyRaft } from './tested-clusters.ts';
 import { groupsOf } from './topology.ts';
 
 /** Among equals, the first phase has the first job. */
-const kinds: readonly PhaseKind[] = [raceKind, callKind, powerKind, stalePrimaryKind, faultKind];
+const kinds: readonly PhaseKind[] = [databaseKind, raceKind, callKind, powerKind, faultKind];
 
 /** The error has the problems in the key `explore`, which only a first run reveals. */
 export async function runSearch(request: SearchRequest): Promise<Result<Redacted<Exploration>, readonly Complaint[]>> {
@@ -134,7 +133,10 @@ async function runEngine(search: Search): Promise<Exploration> {
     qualifier('caveat', `unchecked: ${name}, because no connection to it was seen`),
   );
   const sweeps = phases.filter((phase) => phase.type === 'live');
-  const others = sweeps.length === phases.length ? ['Other kinds of faults were not tried.'] : [];
+  const others =
+    sweeps.length === phases.length || request.subject.scenario.explore.isOfActions
+      ? ['Other kinds of faults were not tried.']
+      : [];
   return {
     ...start,
     ...verdict,
@@ -152,9 +154,6 @@ function listenerOf(
   saved: SavedFindings,
 ): EngineListener {
   const { scenario } = request.subject;
-  const savedNotes = new SavedFindings(join(request.out, notesFolder), lab.subject);
-  const savedLike = (failure: Failure, { wording }: Phase) =>
-    wording.explain(failure).folder === notesFolder ? savedNotes : saved;
   return {
     note,
     planned() {
@@ -180,7 +179,7 @@ function listenerOf(
         subject: lab.subject,
         baseline,
         previous,
-        knownFile: savedLike(failure, phase).fileOf(failure, phase),
+        knownFile: saved.fileOf(failure, phase),
       }),
     sighted(draft, failure, { type, wording }) {
       const faults = wording.faultsOf?.(failure) ?? wording.describe(failure.trial).faults;
@@ -204,7 +203,7 @@ function listenerOf(
       removeScenario(finding);
       if (!finding.isKnown) note(`removed ${finding.file}: ${reason}`);
     },
-    recall: (failure, phase, replay) => savedLike(failure, phase).replay(failure, phase, replay),
+    recall: (failure, phase, replay) => saved.replay(failure, phase, replay),
   };
 }
 

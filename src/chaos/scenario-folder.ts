@@ -6,8 +6,9 @@ import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { YamlText } from '../base/files/yaml.ts';
 import { tryOr } from '../base/try-or.ts';
 import { evidenceNames } from './evidence/folder.ts';
-import { notesFolder } from './search/result.ts';
 
+/** Where the searches of 0.11.0 have put the scenarios that they did not count as findings. */
+const notesFolder = 'notes';
 const scenarioName = /^(?!\.|clusterctl\.).*\.ya?ml$/;
 
 /**

@@ -157,6 +157,8 @@ export interface StepResult {
     | 'reads';
   /** Present if the step has passed although it did less than it says: an optional sequence, or too few writes. */
   readonly isPartial?: true;
+  /** With `recovers`: the time from the beginning of the fault until the action worked again. */
+  readonly downMs?: number;
   /** With `until: appended`: how many writes found no free client. Absent if all were sent. */
   readonly unsentWrites?: number;
   /** With `until: elected`: present if nobody has voted, because the member has not stepped down as the leader. */
@@ -266,10 +268,12 @@ interface CheckDetails {
   /** What an atomic action has written and left out. */
   readonly writes?: WriteComparison | undefined;
   readonly race?: Race | undefined;
-  /** How long after the heal a probe was back, if it was back too late. */
+  /** How long after the heal a probe was back, if it was back too late, or an action, of which one execution has hung. */
   readonly backAfterMs?: number;
   /** Set if a probe was watched well past its limit, and did not come back. */
   readonly staysDown?: true;
+  /** Set if a kept connection has refused two writes after the limit, which a busy machine does not explain. */
+  readonly isCertain?: true;
   /** Set if the check has no limit, so that the check only reports a figure. */
   readonly isMeasurement?: true;
   /** The output with which a crashed process has said why it exited. */

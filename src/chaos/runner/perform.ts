@@ -381,6 +381,7 @@ class ScenarioRun {
   async #runSteps(): Promise<void> {
     const { scenario, progress, interrupted } = this.#request;
     this.#crashes.follow((report) => this.#onCrash(report));
+    if (scenario.isFair && this.#isBaseline) await this.#run.relay?.calls.beginSteps();
     for (const check of this.#checkList) await check.start?.();
     await this.#disks.enter('steps');
     // A process may make its first call only for an action.

@@ -32,7 +32,7 @@ export function scenarioOfCommands(
       atomic: given.length === 0 || inline(Object.fromEntries(given)),
     });
   }
-  document.set('explore', inline({ only: ['call'], ...(races && { races }) }));
+  if (races) document.set('explore', inline({ races }));
   return document.toString({ lineWidth: 0 });
 }
 

@@ -91,6 +91,7 @@ const companions = {
   on: ['run', 'etcdctl'],
   repeat: ['do'],
   under: ['action'],
+  recovers: ['action'],
   overlap: ['action'],
   ids: ['action'],
   stall: ['action'],
@@ -308,8 +309,11 @@ class StepParser {
     return { type: 'action', name, faults };
   }
 
-  #withOverlap(step: Action | null, { overlap, ids, stall }: RawStep, path: YamlPath): Action | null {
+  #withOverlap(step: Action | null, { overlap, ids, stall, recovers }: RawStep, path: YamlPath): Action | null {
     if (step?.type !== 'action') return step;
+    if (recovers && (step.faults.length > 0 || (overlap ?? ids ?? stall) !== undefined))
+      return this.#complain(path, 'recovers takes no under or overlap', 'give recovers a step of its own');
+    if (recovers) return { ...step, recovers };
     const holds = step.faults.filter(({ effect }) => isHold(effect));
     if (overlap === undefined)
       return (ids ?? stall) === undefined

@@ -78,6 +78,8 @@ export interface ExplorePlan {
   /** The paths, services and addresses that trials may use at the same time. */
   readonly notData: readonly string[];
   readonly hasRaces?: true;
+  /** `--action` without `--only`: the search tries only the databases, calls and races of the actions. */
+  readonly isOfActions?: true;
   readonly failsOnNotes?: true;
   /** How long a fault lasts. Null leaves the duration to the limits of the scenario. */
   readonly holdMs: number | null;
@@ -287,6 +289,8 @@ export type Action =
       readonly name: string;
       readonly faults: readonly CallCommand[];
       readonly overlap?: Overlap;
+      /** After the heal, the action must work again several times in a row. */
+      readonly recovers?: true;
     }
   /** Names the members that have these roles, as soon as there are enough. */
   | { readonly type: 'names'; readonly roles: NamedRoles; readonly withinMs: number }

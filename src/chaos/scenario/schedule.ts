@@ -106,6 +106,7 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
     case 'etcdctl':
       return planned(`etcdctl ${action.line}${onText(action)}`, action);
     case 'action':
+      if (action.recovers) return planned(`${actionText(action.name, [])} recovers`, action);
       return planned(actionText(action.name, action.faults.map(formatFault), action.overlap), action);
     case 'names':
       return planned(`names ${[...action.roles].map(([name, role]) => `${name}: ${role}`).join(', ')}`, action);

@@ -241,6 +241,10 @@ const stepKeys = {
     .union([text(underError), z.array(text(underError)).min(1, { error: underError })], { error: underError })
     .optional()
     .describe('With action: faults at its calls. Afterwards expect must hold, and the action must work again'),
+  recovers: z
+    .boolean({ error: 'expected true or false' })
+    .optional()
+    .describe('With action: after the heal, it must work again five times in a row, with the writes of atomic'),
   overlap: words(
     'With action: runs this action while the fault of under holds the first',
     'expected the name of an action',
@@ -508,7 +512,7 @@ const exploreSchema = z
       races: z.boolean({ error: 'expected true or false' }).describe('Also overlap two executions of the actions'),
       failOnNotes: z
         .boolean({ error: flagError })
-        .describe('Fails on a note: a managed failover, or a power failure in the first start or with --strict'),
+        .describe('Fails on a note: a power failure in the first start or with --strict'),
       hold: duration('How long each fault lasts (default: longer than all limits, and at least 6s)').refine(
         (value) => durationMs(value) >= 100 && durationMs(value) <= 3_600_000,
         { error: 'expected a duration from 100ms to 1h' },

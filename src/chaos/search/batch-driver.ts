@@ -90,8 +90,14 @@ export class BatchDriver implements Driver {
   nextJob(): RunnableJob | null {
     if (!this.#mayStartTrials) return null;
     const { urgent, waiting } = this.ledger;
-    const early = waiting.filter(({ priority }) => priority === 'early');
-    return this.#jobOf('essential', urgent) ?? this.#jobOf('early', early) ?? this.#jobOf('planned', waiting);
+    const first = waiting.filter(({ priority, isRetried }) => priority === 'first' && !isRetried);
+    const early = waiting.filter(({ priority }) => priority === 'first' || priority === 'early');
+    return (
+      this.#jobOf('first', first) ??
+      this.#jobOf('essential', urgent) ??
+      this.#jobOf('early', early) ??
+      this.#jobOf('planned', waiting)
+    );
   }
 
   improvise(): boolean {

@@ -30,7 +30,7 @@ type Failed = Pick<Failure, 'symptom' | 'trial'>;
 /** Returns the key of a failure's cause, and then the keys of more general causes. */
 export function causeKeysOf({ symptom, trial }: Failed, { shrinking }: Phase): readonly [string, ...string[]] {
   const ofPhase = shrinking.causesOf(symptom, trial);
-  if (symptom.error === undefined) return ofPhase;
+  if (symptom.error === undefined || shrinking.keepsCrashesApart) return ofPhase;
 
   const ofCrash = JSON.stringify([symptom.key, symptom.manner, symptom.error]);
   // A crash that may be only a note belongs to a finding with the same error, but never the other way round.

@@ -272,7 +272,7 @@ export class SearchEngine {
   async #run(...args: Parameters<Lab['run']>): Promise<Ran | null> {
     const ran = await this.#options.lab.run(...args);
     if (ran === null) return null;
-    for (const { phase } of this.#drivers) phase.observe?.(ran);
+    for (const { phase } of this.#drivers) phase.observe?.(ran, args[0]);
     if (!args[0].isLenient) this.#weaken(ran);
     this.#totals = addRun(this.#totals, ran.result);
     const known = this.topology;

@@ -9,7 +9,7 @@ import type { Symptom } from './symptom.ts';
 export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string) => string): Finding {
   const { trial, symptom, ran, runs, failures, isRepeated } = failure;
   const { check, detail, writes, race } = symptom;
-  const { name, folder: _, ...text } = phase.wording.explain(failure);
+  const { name, ...text } = phase.wording.explain(failure);
   return {
     ...text,
     outcome: isRepeated || !mayBeSlowness(symptom) ? 'failed' : 'inconclusive',
@@ -31,7 +31,8 @@ export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string)
 /**
  * A busy machine can make an application miss a time limit once. A busy machine does not explain a crash or wrong data.
  */
-function mayBeSlowness({ type, kind, failure }: Symptom): boolean {
+function mayBeSlowness({ type, kind, failure, isCertain }: Symptom): boolean {
+  if (isCertain) return false;
   return (
     type === 'outage' ||
     type === 'recovery' ||

@@ -39,8 +39,8 @@ export interface Script {
   /** Replaces the consistency that a workload is judged by. */
   readonly consistency?: Consistency | undefined;
   /**
-   * A failure of the script is only a note. So the script's warnings do not count, unless they are harmful, and the
-   * failure weakens no consistency.
+   * The script's phase says itself what its fault has missed. So the script's warnings do not count, unless they are
+   * harmful, and its failure weakens no consistency.
    */
   readonly isLenient?: true;
   /** Replaces the seed of the search. */

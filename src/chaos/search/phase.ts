@@ -26,7 +26,7 @@ export interface Proposal<Move = unknown> {
   /** A lower rank is tried earlier. Equal ranks keep their order. */
   readonly rank: number;
   /** The priority of the trial's job, unless the trial is the next trial of an essential. The default is `planned`. */
-  readonly priority?: Extract<Priority, 'early' | 'planned'>;
+  readonly priority?: Extract<Priority, 'first' | 'early' | 'planned'>;
   /**
    * Decides the trial's shard, and must be equal on all machines. A trial without a key runs in the shard that proposes
    * it.
@@ -79,11 +79,9 @@ export interface Sighting<Move = unknown> extends Pick<Failure<Move>, 'trial' | 
   readonly history: readonly Move[];
 }
 
-export interface FailureText extends Pick<Finding, 'title' | 'hint' | 'takesBackData' | 'isNote'> {
+export interface FailureText extends Pick<Finding, 'title' | 'hint' | 'holders' | 'takesBackData' | 'isNote'> {
   /** The start of the name of the failure's scenario file. */
   readonly name: string;
-  /** The folder of that file, within the folder for found scenarios. */
-  readonly folder?: string;
 }
 
 /** The work of a failed trial without its faults. If that work fails too, `problem` replaces the finding. */
@@ -99,6 +97,8 @@ export interface Shrinking<Move> {
    * failures.
    */
   readonly isDeterministic?: true;
+  /** Crashes with the same error are grouped by `causesOf` too, and so stay apart from those of other trials. */
+  readonly keepsCrashesApart?: true;
   /**
    * Returns a key that is equal for failures that probably have one cause, then the keys of more general causes. A
    * crash with an error has its own key, which `causes.ts` makes.
@@ -148,16 +148,17 @@ export interface Limits {
   /** What the user must answer before the search can pass. */
   readonly questions?: readonly Question[];
   readonly sequences?: Exploration['extent']['sequences'];
+  readonly databases?: Exploration['databases'];
 }
 
 /** The members of a phase itself plan its trials. */
 interface CommonPhase<Move> {
-  /** A pass requires none of the phase's trials, and a trial without a verdict counts as not tried. */
+  /** A pass requires only the trials that are named as essential, and a trial without a verdict counts as not tried. */
   readonly isLenient?: true;
   readonly shrinking: Shrinking<Move>;
   readonly wording: Wording<Move>;
   /** Is called with each run of the search, also the runs of other phases. */
-  observe?(ran: Ran): void;
+  observe?(ran: Ran, script: Script): void;
   limits?(entries: readonly Entry<Move>[]): Limits;
   termsOf(move: Move): Terms;
   scriptOf(trial: readonly Move[]): Script;

@@ -17,6 +17,7 @@ import { comparisonLines, questionLines } from '../result/write-comparison.ts';
 import { answersFlags, answersLine } from '../scenario/answers.ts';
 import { actionPhrase } from '../scenario/from-commands.ts';
 import { callGrid, commitLines } from './call-trials.ts';
+import { databaseLines, databaseTable } from './database-table.ts';
 import { type Exploration, type Finding, rateText, type TrialResult, trialMarks, warningsAndHints } from './result.ts';
 import { notChecked } from './summary.ts';
 import { countsLine, totalsLines } from './totals.ts';
@@ -32,6 +33,7 @@ const legend = html`<p class="note">✓ survived · ✗ failed · ? inconclusive
 
 const style = `
 .not-tried{color:var(--soft)}
+.databases caption{text-align:left;font-weight:600;padding:1rem 0 .25rem}.databases td{white-space:normal}.databases a{color:inherit}
 .finding{margin:1.25rem 0;padding-left:1rem;border-left:3px solid var(--bad)}.finding h3{margin-top:0}
 .grid td,.grid th+th{text-align:center}.grid tbody th{font-weight:400}.grid .failed{background:var(--gap)}
 .aims{columns:28rem;column-gap:2rem}.aims section{break-inside:avoid;padding-top:1rem}.aims h3{margin-top:0}
@@ -68,6 +70,7 @@ export function explorationHtml(result: Exploration): string {
 <p class="facts">${learned} · seed ${seed}${platform === undefined ? null : ` · ${platformText(platform)}`}</p>
 </header>
 <main>
+${databaseTable(result)}
 ${output.length === 0 ? null : html`<h2>The run without faults</h2><pre>${output.join('\n')}</pre>`}
 ${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map(findingSection)}`}
 ${commits.length === 0 ? null : html`<pre>${commits.join('\n')}</pre>`}
@@ -119,6 +122,7 @@ function causeLines({
   story,
   log = [],
   hint,
+  holders,
   calls,
   writes = calls?.writes,
   accept,
@@ -134,7 +138,8 @@ function causeLines({
     ...(story === undefined ? [] : [...story.operations, ...story.observed]),
     ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
     ...(story?.others ?? []),
-    ...(hint === undefined ? [] : [`hint: ${hint}`]),
+    ...(holders === undefined ? [] : [holders]),
+    ...(hint === undefined ? [] : hint.split('\n').map((line, at) => `${at === 0 ? 'hint:' : '     '} ${line}`)),
   ];
 }
 
@@ -157,6 +162,7 @@ export function explorationMarkdown(result: Exploration): string {
   const text = plainText(
     [
       `${project}: ${learned}`,
+      ...databaseLines(result),
       ...found,
       ...commitLines(result),
       ...(result.questions ?? []).map((question) => questionText(question)),
@@ -193,7 +199,7 @@ export function failureLines({ findings }: Pick<Exploration, 'findings'>): reado
 
 /** Returns the last lines of a search: what was found, what is open, and what to do next. */
 export function closingLines(
-  result: Pick<Exploration, 'actions' | 'trials' | 'findings' | 'notes' | 'questions'>,
+  result: Pick<Exploration, 'actions' | 'trials' | 'findings' | 'notes' | 'questions' | 'databases'>,
   format = answersLine,
 ): readonly string[] {
   const { findings, notes = [], questions = [] } = result;
@@ -204,8 +210,10 @@ export function closingLines(
     outcome === 'inconclusive' ? 'not confirmed' : isKnown ? 'still fails' : 'found';
   return [
     ...commitLines(result),
+    ...databaseLines(result),
     ...findings.flatMap((finding) => [
       `${labelOf(finding)}: ${finding.title}  ${finding.file}`,
+      ...(finding.holders === undefined ? [] : [`  ${finding.holders}`]),
       ...otherTrialsLines(finding),
     ]),
     ...notes.map(({ title, file }) => `note: ${title}  ${file}`),

@@ -40,6 +40,7 @@ export function resultFieldsOf(searched: Searched): ResultFields {
   const stops = [...searched.stops, ...drivers.flatMap(({ problem }) => problem ?? [])];
   const limits = drivers.flatMap(({ phase, ledger }) => phase.limits?.(ledger.entries) ?? []);
   const [sequences] = limits.flatMap((limit) => limit.sequences ?? []);
+  const databases = limits.flatMap((limit) => limit.databases ?? []);
   const questions = limits.flatMap((limit) => limit.questions ?? []);
   const known = underPolicy(
     [
@@ -72,6 +73,7 @@ export function resultFieldsOf(searched: Searched): ResultFields {
     scenarios: found
       .filter(({ finding }) => !finding.isNote)
       .map(({ finding: { file }, failure: { ran } }) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
+    ...(databases.length > 0 && { databases }),
     trials: trialResults,
   };
 }

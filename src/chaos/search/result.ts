@@ -52,6 +52,8 @@ export interface Exploration extends Totals {
   readonly notes?: readonly Finding[];
   /** The differences that only the user can decide. Any question prevents a pass. Absent if there are none. */
   readonly questions?: readonly Question[];
+  /** What the faults of each database have done. Absent if the application uses none. */
+  readonly databases?: readonly { readonly server: string; readonly cells: readonly DatabaseCell[] }[];
   readonly trials: readonly TrialResult[];
   /** The calls of each action without faults. */
   readonly actions?: readonly CallSequence[];
@@ -67,6 +69,8 @@ export interface Finding extends Explanation {
   /** The faults of the other trials that have failed alike. Absent if there are none. */
   readonly otherTrials?: readonly string[];
   readonly hint?: string | undefined;
+  /** Says which processes hold connections that are stuck, if any do. */
+  readonly holders?: string;
   readonly runs: number;
   readonly failures: number;
   readonly repeated: boolean;
@@ -83,6 +87,19 @@ export interface Finding extends Explanation {
   /** The scenario that shows the finding. */
   readonly file: string;
   readonly evidence: string | null;
+}
+
+export const databaseFaultTitles = {
+  failover: 'managed failover',
+  restart: 'restart',
+  silence: 'silent connections',
+} as const;
+export type DatabaseFaultType = keyof typeof databaseFaultTitles;
+
+export interface DatabaseCell extends Pick<TrialResult, 'outcome' | 'finding'> {
+  readonly type: DatabaseFaultType;
+  /** The time without writes, or what has failed. */
+  readonly text: string;
 }
 
 export interface TimeSpent {
@@ -118,12 +135,6 @@ export interface TrialResult {
   /** The file of the finding that the trial's failure belongs to. */
   readonly finding: string | null;
 }
-
-/**
- * Where the scenarios of some notes go, within the folder for found scenarios. `chaos run` of that folder skips these
- * scenarios.
- */
-export const notesFolder = 'notes';
 
 export const trialMarks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
 

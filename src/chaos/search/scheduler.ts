@@ -5,6 +5,8 @@ import type { Room } from './lab.ts';
 export const priorities = [
   // The repetition of a failure before any fault. The start of another stack may cause one, so no trial starts meanwhile.
   'start-check',
+  // The first run of a fault of a database, which is the answer that most users have come for.
+  'first',
   // A repetition on which the outcome or `--max-findings` depends, as that of an outage.
   'confirmation',
   // A trial that a pass requires.

@@ -65,8 +65,10 @@ function wordsOf(text: string): readonly string[] {
   return text.replaceAll("'", '').trim().split(/\s+/);
 }
 
+/** Whether the search has no single faults, and so tries only what its actions call. */
 export function triesOnlyCalls(scenario: Scenario): boolean {
-  const { only, except } = scenario.explore;
+  const { only, except, isOfActions } = scenario.explore;
+  if (isOfActions) return true;
   return (
     only.length > 0 &&
     only.every((pattern) => isCallPattern(pattern, scenario) || isRacePattern(pattern)) &&

@@ -16,7 +16,7 @@ import { givenAnswers, mergedAnswers } from '../scenario/answers.ts';
 import { guaranteeKeys } from '../scenario/load-schema.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';
-import { type AwaitedEtcd, catchUpDefaultMs, type Scenario } from '../scenario/scenario.ts';
+import { type AwaitedEtcd, catchUpDefaultMs, type ExplorePlan, type Scenario } from '../scenario/scenario.ts';
 import type { ScenarioFile } from '../scenario-file.ts';
 import { recovered, type Script, type WrittenStep } from './lab.ts';
 import { holdOf, longFactor } from './timing.ts';
@@ -60,7 +60,11 @@ const layout = { lineWidth: 0 } as const;
  * Adds the flags to the scenario and, if the scenario has no probes, a probe for each ready check. The error lists the
  * problems.
  */
-export function completed(given: Subject, plan: RunPlan | null): Result<Subject, readonly string[]> {
+export function completed(
+  given: Subject,
+  plan: RunPlan | null,
+  patterns: Partial<Pick<ExplorePlan, 'only' | 'except'>> = {},
+): Result<Subject, readonly string[]> {
   const { file, scenario, flags } = given;
   const document = documentOf(given.text);
   const procfile = flags.procfile && relative(folderOf(scenario, file), resolve(flags.procfile));
@@ -74,6 +78,8 @@ export function completed(given: Subject, plan: RunPlan | null): Result<Subject,
   if ((flags.etcd ?? 'bundled') !== 'bundled' && document.has('cluster')) document.deleteIn(['cluster', 'etcdVersion']);
   for (const [key, value] of Object.entries(ofFlags))
     if (value != null) document.setIn(['cluster', key], String(value));
+  for (const [key, words] of Object.entries(patterns))
+    if (words.length > 0) document.setIn(['explore', key], document.createNode(words, { flow: true }));
   const { load, probes } = scenario;
   if (
     plan !== null &&
@@ -177,7 +183,7 @@ export function scenarioText(
     const answers = givenAnswers(mergedAnswers(atomic, { mayRemain }));
     const node = document.createNode(answers.length === 0 ? 'true' : Object.fromEntries(answers), { flow: true });
     // The actions of other trials run before and after the faults, so there is nothing to compare.
-    if (isQuiet) document.setIn(['actions', name, 'atomic'], node);
+    if (isQuiet || steps.some((step) => 'recovers' in step)) document.setIn(['actions', name, 'atomic'], node);
     else document.deleteIn(['actions', name, 'atomic']);
   }
   if (settleMs !== undefined && !document.has('settle')) document.set('settle', `${settleMs}ms`);

@@ -7,8 +7,8 @@ import { shapeOf } from '../runner/logs/line-shape.ts';
 
 /** In the order in which one type tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
-/** The worst first. `file-limit` is an exit under `limit --files`. */
-const severities = ['wrong-data', 'crash', 'no-progress', 'file-limit'] as const;
+/** The worst first. `hang` is one request, while later ones work. `file-limit` is an exit under `limit --files`. */
+const severities = ['wrong-data', 'crash', 'no-progress', 'hang', 'file-limit'] as const;
 export type Severity = (typeof severities)[number];
 /** How many leading words identify a forbidden line. Later words tend to be data. */
 const lineWords = 5;
@@ -18,7 +18,7 @@ const errorWords = 6;
 const exitDelayMs = 500;
 
 export interface Symptom
-  extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes' | 'race' | 'stillHolds'> {
+  extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes' | 'race' | 'stillHolds' | 'isCertain'> {
   /** The operations that contradict each other. */
   readonly witness?: CheckResult['witness'];
   readonly type: (typeof types)[number];
@@ -137,6 +137,7 @@ function symptomOf(
     failure,
     ...(witness.length > 0 && { witness }),
     ...(stillHolds && { stillHolds }),
+    ...(result.isCertain && { isCertain: true }),
     manner: '',
   });
   if (kind === 'process' || kind === 'application') {
@@ -151,6 +152,12 @@ function symptomOf(
       ...(error !== '' && { error }),
     };
   }
+  if (kind === 'action')
+    return {
+      ...symptom('promise', check, `the check "${check}" fails when`, `${check} ${code}`),
+      ...(result.backAfterMs !== undefined && { severity: 'hang' }),
+      ...(writes && { writes }),
+    };
   if (race !== undefined)
     return { ...symptom('promise', check, `${raceTitles[race.code]} when`, `${check} ${race.targets[0]}`), race };
   if (writes !== undefined)
@@ -158,7 +165,6 @@ function symptomOf(
   if (kind === 'recovery')
     return { ...symptom('recovery', check, 'the processes do not recover after'), manner: lacks };
   if (kind === 'progress') return symptom('promise', check, `the check "${check}" fails when`, `${check} ${lacks}`);
-  if (kind === 'action') return symptom('promise', check, `the check "${check}" fails when`, `${check} ${code}`);
   if (kind !== 'probe') return symptom('promise', check, `the check "${check}" fails when`);
   if (code === 'wrong-answer') return symptom('promise', name, `${name} gets a wrong answer when`);
   if (code === 'forbidden-line') {

@@ -40,21 +40,16 @@ export function writeFinding(
   phase: Phase,
   { subject, redactor, out, baseline, knownFile: sameFile, previous }: FindingOptions,
 ): Redacted<Finding> {
-  const folder = join(out, phase.wording.explain(failure).folder ?? '');
-  // Repetitions can show that a note needs no fault, which makes the note a finding.
-  const kept =
-    previous !== undefined && dirname(previous.file) === dirname(join(folder, 'file')) ? previous : undefined;
-  if (previous !== undefined && kept === undefined) removeScenario(previous);
-  const knownFile = sameFile ?? (kept?.isKnown ? kept.file : undefined);
+  const knownFile = sameFile ?? (previous?.isKnown ? previous.file : undefined);
   const { writes } = failure.symptom;
   const finding = redactor.redact({
-    ...findingOf(failure, phase, (name) => knownFile ?? kept?.file ?? freeScenarioPath(folder, name)),
+    ...findingOf(failure, phase, (name) => knownFile ?? previous?.file ?? freeScenarioPath(out, name)),
     ...(knownFile !== undefined && { isKnown: true as const }),
     ...explain(failure, baseline),
     ...(subject.isFromFlags && writes && { accept: answersFlags(writes.answers) }),
   });
   if (knownFile !== undefined) {
-    if (kept !== undefined) removeScenario(kept);
+    if (previous !== undefined) removeScenario(previous);
     return finding;
   }
 
@@ -65,9 +60,9 @@ export function writeFinding(
     ...headingOf(finding, subject, causeLine(failure, phase)),
   };
   // A full disk or a kill must not destroy the last form.
-  const file = kept === undefined ? finding.file : `${finding.file}.${process.pid}.new`;
+  const file = previous === undefined ? finding.file : `${finding.file}.${process.pid}.new`;
   writeDerivedScenario(file, scenarioText(subject, additions), subject);
-  if (kept !== undefined) renameSync(file, finding.file);
+  if (previous !== undefined) renameSync(file, finding.file);
   return finding;
 }
 

@@ -43,6 +43,7 @@ import { ExploreScreen } from '../explore-screen.ts';
 import {
   durationFlag,
   grouped,
+  listFlag,
   numberFlag,
   switchFlag,
   taking,
@@ -73,6 +74,8 @@ const ownFlags = {
   ...actionFlags,
   ...scenarioFlags,
   ...grouped('What to test', {
+    only: listFlag('Try only the faults with these words, such as call', 'PATTERN'),
+    except: listFlag('Leave out the faults with these words', 'PATTERN'),
     races: switchFlag('Also overlap two executions of the actions'),
     members: scenarioFlags.members,
     procfile: scenarioFlags.procfile,
@@ -109,7 +112,8 @@ Examples, in the folder of a Procfile:
     'curl -f -d id=$CLUSTERCTL_ACTION_ID localhost:$CLUSTERCTL_PORT_WEB/orders'
 
 The first injects faults into the processes and links, and watches their ready
-checks. The second fails each call of one request, and compares its writes.
+checks. The second fails over each database that one request uses, restarts it
+and silences it. Then it fails each call of the request, and compares writes.
 $CLUSTERCTL_ACTION_ID is new in each execution. FILE is a scenario with probes.
 Exit codes: 0 passed, 1 failed, 2 invalid input, 3 inconclusive.`,
   operands: [{ type: 'files' }],
@@ -131,9 +135,11 @@ Exit codes: 0 passed, 1 failed, 2 invalid input, 3 inconclusive.`,
     const ofInput = inputHints(given.value, procfile);
     reportAll(ofInput, complain);
     const plan = await quietPlan(given.value, given.value.flags);
-    const subject = completed(given.value, plan);
+    const subject = completed(given.value, plan, { only: flags.only, except: flags.except });
     if (!subject.ok) return refuse(subject.error);
-    const explore = flags.races ? withRaces(subject.value.scenario.explore) : subject.value.scenario.explore;
+    const isOfActions = flags.action.length > 0 && flags.only.length === 0;
+    const chosen = { ...subject.value.scenario.explore, ...(isOfActions && { isOfActions }) };
+    const explore = flags.races ? withRaces(chosen) : chosen;
     if (explore.hasRaces && subject.value.scenario.actions.length === 0)
       return misused('races are between two executions of actions: pass --action, or add actions to the scenario');
     const folder = prepareFolders(flags);

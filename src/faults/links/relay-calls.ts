@@ -53,9 +53,14 @@ export class RelayCalls {
     return valueOrThrow(await this.#proxy.ask('tlsFallbacks'));
   }
 
-  /** Reads the requests of all later connections until their link has `hasWritten`. Rejects if the relay has failed. */
+  /** Reads the requests of all later connections for `hasWritten` and `inSteps`. Rejects if the relay has failed. */
   async watchForWrites(): Promise<void> {
     valueOrThrow(await this.#proxy.ask('watchForWrites'));
+  }
+
+  /** From now on, requests count for `inSteps`. Rejects if the relay has failed. */
+  async beginSteps(): Promise<void> {
+    valueOrThrow(await this.#proxy.ask('beginSteps'));
   }
 
   /** Reads all later connections to these members for `etcdUses`. Rejects if the relay has failed. */

@@ -44,6 +44,11 @@ export class Relay {
     this.#whyNoDrop = whyNoDrop;
   }
 
+  /** Whether a cut also stops keep-alives and handshakes. */
+  get dropsPackets(): boolean {
+    return this.#whyNoDrop === null;
+  }
+
   /** Resolves to the stable port at which the caller reaches this server address. Rejects if no port is free. */
   async portFor(call: Call, address: Address): Promise<number> {
     const port = await this.#proxy.ask('portFor', call, address);

@@ -21,6 +21,7 @@ export interface ProxyCommands {
   /** Returns the current facts of all calls through the relay. */
   calls(): readonly CallFacts[];
   watchForWrites(): Promise<void>;
+  beginSteps(): void;
   addCallRule(rule: CallRule): void;
   removeCallRule(id: number): void;
   hideCredentials(values: readonly string[]): void;

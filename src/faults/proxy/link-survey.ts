@@ -4,7 +4,7 @@ import type { Direction } from '../model/link-backend.ts';
 import type { WriteDetector } from '../protocols/first-write.ts';
 import { type Opening, OpeningReader } from '../protocols/opening.ts';
 
-export type SurveyFacts = Pick<CallFacts, 'protocol' | 'isEncrypted' | 'hasWritten'>;
+export type SurveyFacts = Pick<CallFacts, 'protocol' | 'isEncrypted' | 'hasWritten' | 'inSteps' | 'findsPrimary'>;
 
 /**
  * Reads a chunk of one connection. Returns false once the survey needs no further chunks, which keeps the survey off
@@ -24,6 +24,8 @@ const protocolOrder: readonly (LinkProtocol | undefined)[] = [
   'postgres',
 ];
 
+const primaryRequest = /^\*\d+\r\n\$\d+\r\n(?:sentinel|cluster\r\n\$\d+\r\n(?:slots|shards|nodes))\r\n/im;
+
 export class LinkSurvey {
   readonly #onChange: () => void;
   #facts: SurveyFacts = {};
@@ -39,9 +41,13 @@ export class LinkSurvey {
 
   /**
    * Without `detectors`, the survey ends with the opening. With `detectors`, the survey ends with the first write on
-   * the link.
+   * the link for which `areStepsRunning` is true.
    */
-  connect(detectors: WriteDetectors | null, onOpening: (opening: Opening) => void): ConnectionSurvey {
+  connect(
+    detectors: WriteDetectors | null,
+    onOpening: (opening: Opening) => void,
+    areStepsRunning = () => false,
+  ): ConnectionSurvey {
     const reader = new OpeningReader();
     /** The caller's chunks up to the opening, which takes only some bytes. */
     const requests: Buffer[] = [];
@@ -53,12 +59,21 @@ export class LinkSurvey {
         if (opening === null) return true;
         this.#noteOpening(opening);
         onOpening(opening);
-        detector = opening.isEncrypted ? null : (detectors?.(opening.protocol) ?? null);
+        detector = detectors && (opening.isEncrypted ? () => false : detectors(opening.protocol));
       }
-      if (detector === null || this.#facts.hasWritten) return false;
-      if (requests.splice(0).some(detector)) this.#update({ hasWritten: true });
+      if (detector === null || this.#facts.inSteps === 'writes') return false;
+      const chunks = requests.splice(0);
+      if (chunks.length > 0) this.#noteRequests(chunks, chunks.filter(detector).length > 0, areStepsRunning());
       return true;
     };
+  }
+
+  #noteRequests(chunks: readonly Buffer[], hasWrite: boolean, isInSteps: boolean): void {
+    const { hasWritten, inSteps, findsPrimary, protocol } = this.#facts;
+    if (hasWrite && !hasWritten) this.#update({ hasWritten: true });
+    if (isInSteps && (hasWrite || inSteps === undefined)) this.#update({ inSteps: hasWrite ? 'writes' : 'requests' });
+    if (protocol === 'redis' && !findsPrimary && primaryRequest.test(Buffer.concat(chunks).toString('latin1')))
+      this.#update({ findsPrimary: true });
   }
 
   #noteOpening({ protocol, isEncrypted }: Opening): void {

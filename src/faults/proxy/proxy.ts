@@ -97,6 +97,8 @@ export class LinkProxy {
   etcdClients: EtcdClients | null = null;
   /** Null unless new connections are read for `CallFacts.hasWritten`. */
   writeDetectors: WriteDetectors | null = null;
+  /** Whether requests count for `CallFacts.inSteps`. */
+  areStepsRunning = false;
   /** While this is null, a rule with `isStale` has no effect. */
   newStalePrimary: ((call: Call, onChange: () => void) => StalePrimary) | null = null;
   /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
@@ -243,7 +245,9 @@ export class LinkProxy {
           ? undefined
           : (wire) => new CallInterceptor(call, wire, hooks, this.recording?.recorderFor(call, server)),
       etcdReader: call.isOnFabric ? undefined : this.etcdClients?.readerFor(call.caller, call.server),
-      survey: call.isOnFabric ? undefined : route.survey.connect(this.writeDetectors, onOpening),
+      survey: call.isOnFabric
+        ? undefined
+        : route.survey.connect(this.writeDetectors, onOpening, () => this.areStepsRunning),
       makeStale: stale === null ? undefined : (send) => stale.connect(caller, server, send),
       onClosed: () => {
         this.noteContact(call);

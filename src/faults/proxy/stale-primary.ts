@@ -12,6 +12,8 @@ export class StalePrimary {
   readonly #ends: StaleOptions['ends'];
   readonly #tls: TlsPolicies;
   readonly #onChange: () => void;
+  /** The Unix times of the last two refused writes of each open connection. 0 stands for none. */
+  readonly #refusals = new Map<Socket, readonly [number, number]>();
   #facts: ReadOnlyFacts = { connections: 0, open: 0, error: null };
 
   /** `onChange` is called after each change of `facts`. */
@@ -51,14 +53,24 @@ export class StalePrimary {
         this.#update({ connections: this.#facts.connections + 1 });
         if (callerSocket.closed) return;
         this.#update({ open: this.#facts.open + 1 });
-        callerSocket.once('close', () => this.#update({ open: this.#facts.open - 1 }));
+        callerSocket.once('close', () => {
+          this.#refusals.delete(callerSocket);
+          this.#update({ open: this.#facts.open - 1, stuck: this.#stuck });
+        });
       },
       onError: (error) => {
-        if (this.#facts.error === null) this.#update({ error });
+        const [, lastMs = 0] = this.#refusals.get(callerSocket) ?? [];
+        if (!callerSocket.closed) this.#refusals.set(callerSocket, [lastMs, Date.now()]);
+        this.#update({ error: this.#facts.error ?? error, stuck: this.#stuck });
       },
       onObstacle: (obstacle) => this.#noteObstacle(obstacle),
     };
     return new StaleConnection({ ends: this.#ends, callerSocket, serverSocket, tls: this.#tls, listener, send });
+  }
+
+  get #stuck(): ReadOnlyFacts['stuck'] {
+    const times = [...this.#refusals.values()].map(([ms]) => ms);
+    return times.length === 0 ? undefined : { connections: times.length, twiceSinceMs: Math.max(...times) };
   }
 
   #noteObstacle(obstacle: ReadOnlyObstacle): void {

@@ -83,6 +83,9 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     async watchForWrites() {
       proxy.writeDetectors = (await import('../protocols/first-write.ts')).writeDetectorFor;
     },
+    beginSteps() {
+      proxy.areStepsRunning = true;
+    },
     addCallRule: (rule) => ledger.add(rule),
     removeCallRule: (id) => proxy.removeCallRule(id),
     hideCredentials(values) {

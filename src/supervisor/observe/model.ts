@@ -213,6 +213,10 @@ export interface CallFacts {
    * observed only after `RelayCalls.watchForWrites`.
    */
   readonly hasWritten?: true;
+  /** What the caller has sent since the steps began, if anything. Observed like `hasWritten`. TLS hides writes. */
+  readonly inSteps?: 'requests' | 'writes';
+  /** Present if the caller asks Sentinel or Redis Cluster for the primary, or has a URL with several hosts of this protocol. */
+  readonly findsPrimary?: true;
   /** What has come of the last `stale-primary` on the link, also after its heal. */
   readonly readOnly?: ReadOnlyFacts | undefined;
 }
@@ -230,6 +234,14 @@ export interface ReadOnlyFacts {
    * command.
    */
   readonly error: string | null;
+  /** Present if a write was refused on a connection that is still open. */
+  readonly stuck?:
+    | {
+        readonly connections: number;
+        /** The latest Unix time since which one of these connections has refused two writes. 0 if none has. */
+        readonly twiceSinceMs: number;
+      }
+    | undefined;
   /** Why the fault has missed a connection, if any. `whyMissed` in src/faults puts the obstacle into words. */
   readonly obstacle?: ReadOnlyObstacle | undefined;
 }

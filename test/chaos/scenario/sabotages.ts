@@ -107,6 +107,7 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'step.action': test('chaos/verdict/runs', 'with the variant %s: %s is %s'),
   'step.under': test('chaos/verdict/runs', 'lists the calls of an action whose fault hits none'),
   'step.overlap': test('e2e/chaos/races.slow', 'do not pass a lock in memory with %i instances'),
+  'step.recovers': test('chaos/runner/actions/recovery', 'succeeds without the writes of its worker'),
   'step.stall': test('e2e/chaos/races.slow', 'show a holder that stalls, until its write is fenced'),
 
   'step.wait=leader': wait('leader', /no leader/, 'leaderless'),

@@ -120,6 +120,7 @@ export class SimulatedShop {
         execute: async (command) => ok({ text: '', faults: this.#execute(command) }),
       },
       relay: {
+        dropsPackets: true,
         bypasses: async () =>
           shop.variant === 'bypass' ? [{ caller: 'web', server: 'pay', text: 'web bypasses the relay' }] : [],
         calls: {

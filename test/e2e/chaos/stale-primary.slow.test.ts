@@ -67,14 +67,20 @@ describe.skipIf(programOnPath('redis-server') === null)('stale-primary (needs re
     expect(steps[0]?.detail).toContain('no connection was made read-only: the application has not connected again');
   });
 
-  it('is a note of a search, which `chaos run found` skips', { timeout: 180_000 }, async (context) => {
-    const scenario = `${probes.replace('6s', '1s')}\nexplore: { only: [stale-primary] }`;
+  it('fails a search of an action, whose scenario passes once the client is mended', {
+    timeout: 180_000,
+  }, async (context) => {
+    const scenario =
+      'actions: { order: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", atomic: true, settleWithin: 2s } }';
     const { chaos, read } = await projectOf(context, scenario);
-    expect(await chaos('explore s.yaml --for 2m --jobs 1 --fail-on-warnings', 0)).toMatch(
-      /note: order stays down after cache fails over.*a write got: READONLY.*a lifetime below 1s/s,
+    const output = await chaos('explore s.yaml --only stale-primary --for 2m --jobs 1 --max-findings 1', 1);
+    expect(output).toMatch(
+      /managed failover\n {2}cache {3}✗ order stays down\nfound: .*\n {2}web holds 1 read-only connection to cache/,
     );
-    expect(read('found/notes/stale-primary-cache-1.yaml')).toContain(`{ fault: ${fault}, for: 3s }`);
-    expect(await chaos('run found', 2)).toContain('found: has only notes');
+    const found = read('found/stale-primary-cache-1.yaml');
+    expect(found).toContain('{ action: order, recovers: true }');
+    const mended = await projectOf(context, found.replace(/^(?:cluster|cwd): .*\n/gm, ''), { MENDED: '1' });
+    expect(await mended.chaos('run s.yaml', 0)).toContain('5 times in a row');
   });
 
   it('a fair scenario without faults reports the protocol of the link, and its writes', async (context) => {

@@ -71,13 +71,29 @@ it.each<[string, readonly Turn[], object]>([
   }
 });
 
-it('reads only the opening unless it watches for writes, and nothing more after the first write on the link', () => {
+it('reads only the opening unless it watches for writes, and nothing more after the first write of the steps', () => {
   const survey = new LinkSurvey(() => {});
+  let areStepsRunning = false;
+  const send = (...words: string[]) => {
+    const read = survey.connect(
+      writeDetectorFor,
+      () => {},
+      () => areStepsRunning,
+    );
+    return read('up', Buffer.from(redis(...words)[1], 'latin1'));
+  };
   expect(converse(survey, [redis('INCR', 'a')], [], null)).toBe(false);
-  expect(converse(survey, [redis('GET', 'a')], [], writeDetectorFor)).toBe(true);
-  expect(survey.facts).toEqual({ protocol: 'redis' });
-  converse(survey, [redis('INCR', 'a')], [], writeDetectorFor);
-  expect(converse(survey, [redis('GET', 'a')], [], writeDetectorFor)).toBe(false);
+  expect([send('INCR', 'a'), survey.facts]).toEqual([true, { protocol: 'redis', hasWritten: true }]);
+  areStepsRunning = true;
+  expect([send('GET', 'a'), survey.facts.inSteps]).toEqual([true, 'requests']);
+  send('INCR', 'a');
+  expect([send('GET', 'a'), survey.facts.inSteps]).toEqual([false, 'writes']);
+});
+
+it('notices a client of Sentinel', () => {
+  const survey = new LinkSurvey(() => {});
+  converse(survey, [redis('SENTINEL', 'MASTERS')], [], writeDetectorFor);
+  expect(survey.facts).toEqual({ protocol: 'redis', findsPrimary: true });
 });
 
 it('reports the database protocol of a server that also speaks HTTP', () => {

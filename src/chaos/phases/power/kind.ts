@@ -17,7 +17,7 @@ export const powerKind: PhaseKind = {
 async function phasesOf({ request, lab, topology }: Search, spared: readonly string[]): Promise<readonly Phase[]> {
   const { scenario } = request.subject;
   const stores = storesOf(topology, scenario.explore, spared);
-  if (stores.length === 0) return [];
+  if (stores.length === 0 || scenario.explore.isOfActions) return [];
   const purpose = request.forMs === 0 ? 'baseline' : 'trial';
   const member = snapshotStoreOf(stores, topology, scenario);
   const surveying = lab.run(surveyScript(namesOf(stores), namesOf(scenario.actions)), purpose);

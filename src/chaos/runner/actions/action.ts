@@ -30,6 +30,7 @@ export interface ActionContext
   readonly ports: Pick<StepContext['ports'], 'until' | 'opensLate'>;
   readonly run: TracedRun & {
     readonly faults: Pick<Run['faults'], 'faults' | 'execute'>;
+    readonly observer: Pick<Run['observer'], 'observation'>;
   };
 }
 

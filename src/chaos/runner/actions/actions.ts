@@ -24,10 +24,11 @@ import { learnLateCalls, learnProfile } from './learn.ts';
 import type { RaceReport } from './race-check.ts';
 import { RaceCheck } from './race-check.ts';
 import { overwrittenNote, recheckedExecutions, recheckFaultedExecutions } from './recheck.ts';
+import { recover } from './recovery.ts';
 import { CallTracer } from './tracer.ts';
 import { runTrial, type TrialReport } from './trial.ts';
 
-type StepVerdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
+type StepVerdict = Pick<StepResult, 'outcome' | 'detail' | 'when' | 'downMs'>;
 
 type LogSizes = Readonly<Record<string, number>>;
 
@@ -55,6 +56,8 @@ export class Actions {
   readonly #raceChecks = new Map<string, RaceCheck>();
   /** The atomic actions that steps run, each with the learning of its writes once that has begun. */
   readonly #learning: Map<string, Promise<unknown> | null>;
+  /** The actions with a step `recovers`, each with the end of its last such step. Only such steps compare their writes. */
+  readonly #recoveredMs: Map<string, number>;
   readonly #context: ActionContext;
   readonly #actions: ReadonlyMap<string, ScenarioAction>;
   readonly #profiles = new Map<string, Result<Profile, string>>();
@@ -72,6 +75,10 @@ export class Actions {
     const inSteps = leavesOf(steps).flatMap(({ action }) =>
       action.type === 'action' && !action.overlap ? action.name : [],
     );
+    const recovering = leavesOf(steps).flatMap(({ action }) =>
+      action.type === 'action' && action.recovers ? action.name : [],
+    );
+    this.#recoveredMs = new Map(recovering.map((name) => [name, Number.NEGATIVE_INFINITY]));
     this.#context = context;
     this.#logSizes = logSizes;
     this.#isSearch = isSearch;
@@ -117,6 +124,16 @@ export class Actions {
     if (faults.length > 0) return this.#queue.run(() => this.#trialStep(name, faults));
     // The writes of overlapping executions could not be told apart.
     return this.#tracer.recordsWrites ? this.#queue.run(() => this.#plainStep(name)) : this.#plainStep(name);
+  }
+
+  async recoveryStep(name: string): Promise<StepVerdict> {
+    await this.#learnWrites(name);
+    const { violation, ...figures } = await this.#queue.run(() =>
+      recover(this.#named(name), this.#atomicChecks.get(name)),
+    );
+    this.#recoveredMs.set(name, this.#context.clock.monotonicMs());
+    this.#record(violation);
+    return violation ?? { outcome: 'passed', ...figures };
   }
 
   /** Learns the writes of the atomic actions while no fault disturbs them. */
@@ -242,9 +259,10 @@ export class Actions {
   /** Call this after the settling time. A search gets no inconclusive report, because it judges all its stacks together. */
   async checkAtomicity(): Promise<readonly CheckReport[]> {
     const reports: CheckReport[] = [];
-    for (const [name, check] of this.#atomicChecks)
-      if (this.#raceChecks.size === 0 || this.#named(name).executions.some(({ isFaulted }) => isFaulted))
-        reports.push(await check.conclude());
+    for (const [name, check] of this.#atomicChecks) {
+      const isJudged = this.#raceChecks.size === 0 || this.#named(name).executions.some(({ isFaulted }) => isFaulted);
+      if (isJudged && !this.#recoveredMs.has(name)) reports.push(await check.conclude());
+    }
     this.#show(reports.find(({ outcome }) => outcome === 'failed') ?? null);
     if (this.#context.interrupted.aborted) return [];
     return reports.filter((report) => !this.#isSearch || judge(report).outcome !== 'inconclusive');
@@ -261,8 +279,13 @@ export class Actions {
     const reports: CheckReport[] = [];
     for (const action of this.#actions.values()) {
       if (action.successes + action.failures === 0 || healMs === 0) continue;
+      // Silent connections stay silent, so the final heal changes nothing for an action that has recovered from them.
+      const recoveredMs = this.#recoveredMs.get(action.plan.name) ?? Number.NEGATIVE_INFINITY;
+      const hasRecovered = this.#context.faults.periods.every(({ fromMs }) => fromMs < recoveredMs);
       const unrecovered =
-        action.succeededMs >= healMs ? null : ((await action.runUntilSuccess()) ?? (await action.unmetExpectation()));
+        hasRecovered || action.succeededMs >= healMs
+          ? null
+          : ((await action.runUntilSuccess()) ?? (await action.unmetExpectation()));
       const rechecked = unrecovered ?? (await recheckFaultedExecutions(action));
       const failure = rechecked === 'overwritten' ? null : rechecked;
       this.#show(failure);

@@ -26,7 +26,7 @@ import {
 import { type CommittedWrite, kindOf, writesIn } from '../../atomic/writes.ts';
 import type { CallSite, Profile, Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
-import type { Question } from '../../result/write-comparison.ts';
+import type { Question, WriteComparison } from '../../result/write-comparison.ts';
 import { comparisonKey, comparisonLines, distinctQuestions, questionLines } from '../../result/write-comparison.ts';
 import { type Answers, answersLine } from '../../scenario/answers.ts';
 import { inconclusive } from '../judge.ts';
@@ -76,6 +76,7 @@ export interface AtomicInput {
 }
 
 const pollMs = 50;
+const workerWaitMs = 2_000;
 /** A difference that has outlasted `settleWithin` this often is not waited for again. */
 const fullWaitsMax = { 'half-done': 2, 'not-done': 2, 'done-twice': 1 } as const;
 
@@ -251,6 +252,21 @@ export class AtomicCheck {
     if (isDecisive || difference.written.length === 0) return this.#violationOf(difference, execution);
     this.#closed.add(execution);
     return (await this.#action.runUntilSuccess()) ?? this.checkNextExecution(true);
+  }
+
+  /** Returns how the writes of an execution differ if some are still missing. A job that is only stored is not done. */
+  missingWrites(execution: Execution): WriteComparison | null {
+    const { executions } = this.#action;
+    const baseline = { ...this.#baseline, plan: { ...this.#baseline.plan, comesLater: [] } };
+    const recorded = executions.slice(this.#firstExecutionAt).map((one) => ({ ...this.#stackExecution(one), one }));
+    const record = reassignLateWrites(baseline, recorded).find(({ one }) => one === execution);
+    const difference = record === undefined ? null : compare(baseline, record);
+    return difference === null || difference.missing.length === 0 ? null : comparisonOf(difference, baseline);
+  }
+
+  /** Waits for the writes of an execution, for somewhat longer than they have taken without faults. */
+  awaitWrites(execution: Execution): Promise<void> {
+    return this.#poll(() => this.missingWrites(execution) === null, workerWaitMs + 2 * this.#profile.tailMs);
   }
 
   /**

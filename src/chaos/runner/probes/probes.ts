@@ -17,7 +17,8 @@ import { type FollowedFaults, followFaults } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
 import { ProbeRecovery } from './probe-recovery.ts';
-import { type StuckPool, stuckPoolOf, stuckWatchMs, withStuckPool } from './stuck-pool.ts';
+import { comebackMs } from './probe-tally.ts';
+import { isStuckSince, type StuckPool, stuckPoolOf, stuckWatchMs, withStuckPool } from './stuck-pool.ts';
 
 type ProbesContext = ProbeContext &
   Pick<
@@ -190,7 +191,16 @@ export class Probes {
     this.#ending.abort();
     const polled = await Promise.all(this.#polls);
     const pool = this.#stuckPool;
-    const reports = polled.map((report, at) => withStuckPool(report, this.#polled[at]?.limits.outageMs ?? null, pool));
+    const { run, clock } = this.#context;
+    const healedMs = Date.now() - (clock.monotonicMs() - (pool?.healMs ?? Number.POSITIVE_INFINITY));
+    const reports = polled.map((polledReport, at): ProbeReport => {
+      const outageMs = this.#polled[at]?.limits.outageMs ?? null;
+      const report = withStuckPool(polledReport, outageMs, pool);
+      const isStuck = isStuckSince(run.observer.observation().calls ?? [], healedMs + (outageMs ?? comebackMs));
+      return isStuck && report.verdict.outcome === 'failed'
+        ? { ...report, verdict: { ...report.verdict, isCertain: true } }
+        : report;
+    });
     this.#failed = this.#polled.filter((_, at) => reports[at]?.verdict.outcome === 'failed');
     return this.#checksOf(reports.map((report, at) => this.#withHealClause(report, this.#polled[at])));
   }

@@ -24,9 +24,14 @@ export const stuckWatchMs = 2_000;
 
 /** Returns the first link that still has a read-only connection after a refused write. Null while a fault is active. */
 export function stuckPoolOf(records: readonly FaultRecord[], calls: readonly CallFacts[]): StuckPool | null {
-  const call = calls.find(({ readOnly }) => readOnly !== undefined && readOnly.error !== null && readOnly.open > 0);
+  const call = calls.find(({ readOnly }) => readOnly?.stuck !== undefined);
   const healMs = Math.max(...records.map(({ heal }) => heal?.backOffEndMs ?? Number.POSITIVE_INFINITY));
   return call === undefined || !Number.isFinite(healMs) ? null : { call, healMs };
+}
+
+/** Whether a connection that is still open has refused two writes since this Unix time. */
+export function isStuckSince(calls: readonly CallFacts[], sinceMs: number): boolean {
+  return calls.some(({ readOnly }) => (readOnly?.stuck?.twiceSinceMs ?? 0) > sinceMs);
 }
 
 /** Fails a passed probe that has failed again later than `outageMs` after the heal. */

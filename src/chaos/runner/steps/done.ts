@@ -12,6 +12,7 @@ export type Verdict = Pick<
   | 'outcome'
   | 'detail'
   | 'when'
+  | 'downMs'
   | 'failover'
   | 'observed'
   | 'isPartial'
@@ -72,6 +73,7 @@ export function withAnswers(done: Verdict, reports: readonly CheckReport[]): Ver
     ...(done.failover && { failover: done.failover }),
     ...(done.observed !== undefined && { observed: done.observed }),
     ...(done.isUndeposed && { isUndeposed: true }),
+    ...(done.downMs !== undefined && { downMs: done.downMs }),
     ...(done.isPartial && { isPartial: true }),
     ...(done.unsentWrites !== undefined && { unsentWrites: done.unsentWrites }),
   };

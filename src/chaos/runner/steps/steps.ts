@@ -463,7 +463,9 @@ export class StepRunner {
         return this.#steering.members.carryOut(task);
       case 'action':
         invariant(this.#actions !== undefined, 'a scenario with actions passes them to its steps');
-        return this.#actions.step(task.name, task.faults, task.overlap);
+        return task.recovers
+          ? this.#actions.recoveryStep(task.name)
+          : this.#actions.step(task.name, task.faults, task.overlap);
       case 'pause':
         await pause(task.ms, this.#context.interrupted, this.#clock);
         return { outcome: 'passed', detail: '' };

@@ -1,0 +1,128 @@
+/** Tries each fault of each database once, before all other trials, and sums the trials up in a table. Pure. */
+import { groupBy } from '../../../base/group-by.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import type { ScenarioResult } from '../../result/result.ts';
+import { staleWindowMs } from '../../scenario/ending.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import type { Ran, Script } from '../../search/lab.ts';
+import type { BatchPhase, Entry, Limits, Proposal, Queue, Shrinking, Wording } from '../../search/phase.ts';
+import { type DatabaseFault, faultWords, scriptOf, termsOf, verbs } from './faults.ts';
+import { cellOf, databaseWording, nameOf } from './wording.ts';
+
+/** A guess at how long a stack takes to recover, and is then watched. */
+const aftermathMs = 7_000;
+
+export class DatabasePhase implements BatchPhase<DatabaseFault> {
+  readonly type = 'batch';
+  readonly isLenient = true;
+  readonly termsOf = termsOf;
+  readonly wording: Wording<DatabaseFault>;
+  readonly shrinking: Shrinking<DatabaseFault> = {
+    // Each cell of the table has its own scenario, because each fault has another remedy.
+    keepsCrashesApart: true,
+    causesOf: ({ key, severity }, [fault]) => [fault === undefined ? key : `${nameOf(fault)} ${severity}`],
+  };
+  readonly #scenario: Scenario;
+  readonly #unproposed: DatabaseFault[];
+  /** By text. */
+  readonly #observed = new Map<string, Qualifier>();
+  /** The time without writes in the last passed run of each fault, by its words. */
+  readonly #downMs = new Map<string, number>();
+
+  constructor(scenario: Scenario, faults: readonly DatabaseFault[]) {
+    this.#scenario = scenario;
+    this.wording = databaseWording(scenario);
+    this.#unproposed = [...faults];
+  }
+
+  async propose(): Promise<readonly Proposal<DatabaseFault>[]> {
+    return this.#unproposed.splice(0).map((fault) => ({
+      trial: [fault],
+      kind: 'single',
+      rank: 0,
+      priority: 'first',
+      shardKey: faultWords(fault),
+      essential: fault.isEssential ? nameOf(fault) : undefined,
+      ...(fault.exclusion !== undefined && { exclusion: fault.exclusion }),
+    }));
+  }
+
+  observe({ result }: Ran, { steps: [first] }: Script): void {
+    const words = first?.['fault'];
+    if (typeof words === 'string' && result.outcome === 'passed' && !this.#downMs.has(words))
+      this.#downMs.set(words, downMsOf(result));
+    const gaps = (result.faults ?? []).flatMap(({ type, aftermath }) =>
+      type === verbs.failover ? (aftermath?.gaps ?? []) : [],
+    );
+    const unnoticed = (result.outcome === 'passed' ? (result.topology?.calls ?? []) : []).flatMap(
+      ({ caller, server, readOnly }) =>
+        readOnly?.stuck === undefined
+          ? []
+          : `after a managed failover, ${caller} has kept a read-only connection to ${server} on which a write had failed, but no check has failed: let an action or a probe depend on that write`,
+    );
+    const texts = [...gaps.map((gap) => `a managed failover has missed connections: ${gap}`), ...unnoticed];
+    for (const item of qualifiersOf('caveat', texts)) this.#observed.set(item.text, item);
+  }
+
+  limits(entries: readonly Entry<DatabaseFault>[]): Limits {
+    const trials = entries.flatMap((entry) => entry.trial.map((fault) => ({ entry, fault })));
+    const untried = trials.flatMap(({ entry: { state, outcome, detail, essential, exclusion }, fault }) => {
+      // The summary names an essential trial, and a client without open connections has none that could go silent.
+      const isTold = (essential !== undefined && exclusion === undefined) || fault.type === 'silence';
+      if (state !== 'done' || outcome !== 'not-tried' || isTold) return [];
+      const remedy = exclusion === undefined ? `; it needs an action or a probe that writes to ${fault.server}` : '';
+      return `${nameOf(fault)} was not tried: ${detail}${remedy}`;
+    });
+    const databases = [...groupBy(trials, ({ fault }) => fault.server)].map(([server, own]) => ({
+      server,
+      cells: own.map(({ entry, fault }) => cellOf(fault, entry, this.#downMs.get(faultWords(fault)))),
+    }));
+    return { qualifiers: [...qualifiersOf('caveat', untried), ...this.#observed.values()], databases };
+  }
+
+  improvise(): null {
+    return null;
+  }
+
+  /** A pool may stay stuck without failing a check, so a stack serves no further trial. */
+  batchOf({ offered }: Queue<DatabaseFault>, leftMs: number): readonly Entry<DatabaseFault>[] {
+    return offered.filter(({ trial }) => this.expectedMs(trial) <= leftMs).slice(0, 1);
+  }
+
+  /** The actions watch for a stuck pool themselves. */
+  isLong(): boolean {
+    return this.#scenario.actions.length === 0;
+  }
+
+  isShort(): boolean {
+    return false;
+  }
+
+  mostlyWaits(): boolean {
+    return true;
+  }
+
+  /** A fault without an effect has not been survived. */
+  completedIn({ result: { steps } }: Pick<Ran, 'result'>): number {
+    if (steps.some(({ action, outcome }) => action === 'fault' && outcome !== 'passed')) return 0;
+    return steps.filter(({ until, outcome }) => until === 'recovered' && outcome === 'passed').length;
+  }
+
+  expectedMs(trial: readonly DatabaseFault[]): number {
+    return trial.length * (staleWindowMs + aftermathMs);
+  }
+
+  supersedes(): null {
+    return null;
+  }
+
+  scriptOf(trial: readonly DatabaseFault[]): Script {
+    return scriptOf(trial, this.#scenario);
+  }
+}
+
+/** Returns the longest time for which an action or a probe did not work. */
+function downMsOf({ steps, probes = [] }: ScenarioResult): number {
+  const ofProbes = probes.flatMap(({ bad }) => bad.map(({ fromMs, toMs }) => toMs - fromMs));
+  return Math.max(0, ...steps.map(({ downMs = 0 }) => downMs), ...ofProbes);
+}

@@ -1,0 +1,16 @@
+/** Adds a managed failover, a restart and silence of each database that the application uses. */
+import { emptiedGroups } from '../../search/containers.ts';
+import type { PhaseKind } from '../../search/search.ts';
+import { DatabasePhase } from './database-phase.ts';
+import { databaseFaultsOf, termsOf, verbs } from './faults.ts';
+
+export const databaseKind: PhaseKind = {
+  ownsPattern: (pattern) => pattern.split(/\s+/).includes(verbs.failover),
+  mustMatch: (_, key) => key === 'only',
+  phasesOf({ request, topology, selection }, spared) {
+    const { scenario } = request.subject;
+    const all = databaseFaultsOf(topology, scenario, [...spared, ...emptiedGroups(topology)]);
+    const faults = all.filter((fault) => selection.allows(termsOf(fault)));
+    return faults.length === 0 ? [] : [new DatabasePhase(scenario, faults)];
+  },
+};

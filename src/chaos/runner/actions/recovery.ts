@@ -1,0 +1,119 @@
+/**
+ * The step `recovers`: after the heal, an action must work again several times in a row. With `atomic`, an execution works only if its
+ * writes follow, also those of a worker.
+ *
+ * Example: `settleWithin` is 10 s.
+ *
+ *   executions after the heal                                    verdict
+ *   two fail, then five work                                     passed
+ *   all succeed, but the worker never writes                     failed
+ *   every third fails, on a connection that has stayed read-only failed
+ *   the first hangs on a silent connection, then five work       failed, but only as a hang
+ */
+
+import { counted } from '../../../base/english.ts';
+import { durationText } from '../../../supervisor/observe/event-text.ts';
+import type { CheckReport } from '../../result/result.ts';
+import { comparisonLines, type WriteComparison } from '../../result/write-comparison.ts';
+import { isStuckSince, stuckWatchMs } from '../probes/stuck-pool.ts';
+import { pause, pollUntil } from '../waits.ts';
+import { type ActionResult, outcomeText, type ScenarioAction } from './action.ts';
+import type { AtomicCheck } from './atomic-check.ts';
+
+export interface Recovery {
+  readonly violation: CheckReport | null;
+  /** From the beginning of the last fault until the action worked again. */
+  readonly downMs: number;
+  readonly detail: string;
+}
+
+type WriteWatch = Pick<AtomicCheck, 'missingWrites' | 'awaitWrites'>;
+
+const worksInARow = 5;
+/** A single failure after the limit may be the first use of an idle connection, which the application then drops. */
+const lateFailuresMax = 2;
+const pauseMs = 100;
+/** An execution may take this many times as long as the slowest one before the fault. */
+const slownessFactor = 3;
+/** What a request gets beyond that, once an earlier one has hung. */
+const afterHangMs = 2_000;
+
+export async function recover(action: ScenarioAction, writes: WriteWatch | undefined): Promise<Recovery> {
+  const { run, clock, stalls, faults, interrupted: signal } = action.context;
+  const { settleWithinMs, timeoutMs } = action.plan;
+  const active = () => run.faults.faults();
+  const hasEnded = () => active().every(({ healsMs }) => healsMs === null);
+  await pollUntil(hasEnded, { timeoutMs: Number.POSITIVE_INFINITY, signal, clock });
+  const fromMs = clock.monotonicMs();
+  const faultMs = faults.periods.at(-1)?.fromMs ?? fromMs;
+  const unfaulted = action.executions.filter(({ isFaulted }) => !isFaulted);
+  const usualMs = slownessFactor * Math.max(0, ...unfaulted.map((execution) => execution.toMs - execution.fromMs));
+  const calls = () => run.observer.observation().calls ?? [];
+
+  const results: ActionResult[] = [];
+  const missingOf = ({ execution }: ActionResult) => writes?.missingWrites(execution) ?? null;
+  const works = (result: ActionResult) => result.attempt.type === 'passed' && missingOf(result) === null;
+  let limitMs = stalls.runningMs() + settleWithinMs;
+  let watchedUntilMs = limitMs + stuckWatchMs;
+  let hang: ActionResult | null = null;
+  let lateFailures = 0;
+  await action.untilListening();
+  while (!signal.aborted) {
+    const startMs = stalls.runningMs();
+    const allowedMs: number = Math.min(timeoutMs, usualMs + (hang === null ? settleWithinMs : afterHangMs));
+    const result = await action.run(allowedMs - timeoutMs);
+    results.push(result);
+    if (result.attempt.type === 'passed') await writes?.awaitWrites(result.execution);
+    if (result.hang !== null && hang === null) {
+      // The hang has used up the time in which later requests could have worked.
+      hang = result;
+      limitMs = stalls.runningMs() + settleWithinMs;
+    } else if (!works(result) && startMs > limitMs) {
+      watchedUntilMs = stalls.runningMs() + stuckWatchMs;
+      if (++lateFailures === lateFailuresMax) {
+        const isCertain = isStuckSince(calls(), Date.now() - (stalls.runningMs() - limitMs));
+        const failure = failureOf(action, result, missingOf(result), fromMs);
+        return { violation: { ...failure, ...(isCertain && { isCertain }) }, downMs: 0, detail: failure.detail };
+      }
+    }
+    // A pool may come to its read-only connections only later.
+    const mayBeStuck = calls().some(({ readOnly }) => (readOnly?.open ?? 0) > 0) && stalls.runningMs() < watchedUntilMs;
+    const inARow = results.length - 1 - results.findLastIndex((one) => !works(one));
+    if (inARow >= worksInARow && !mayBeStuck) break;
+    if (!works(result) || mayBeStuck) await pause(pauseMs, signal, clock);
+  }
+
+  const firstGood = results.find((_, at) => results.slice(at, at + worksInARow).every(works));
+  const downMs = (firstGood?.execution.toMs ?? clock.monotonicMs()) - faultMs;
+  const detail = `works again ${durationText(downMs)} after the fault began, ${counted(worksInARow, 'time')} in a row`;
+  if (hang === null) return { violation: null, downMs, detail };
+  const hangs = `one request got no response in ${durationText(hang.tookMs)}`;
+  // Without dropped packets, keep-alives succeed, so a client that relies on them would be blamed.
+  if (run.relay?.dropsPackets !== true && active().some(({ type }) => type === 'silence'))
+    return {
+      violation: null,
+      downMs,
+      detail: `${detail}; ${hangs}, which is not judged because no packet is dropped here`,
+    };
+  const text = `${hangs}, although later ones work (actions.${action.plan.name}.settleWithin sets the limit)`;
+  return {
+    violation: { ...action.failure('hangs', text, hang.execution.fromMs), backAfterMs: downMs },
+    downMs,
+    detail: text,
+  };
+}
+
+function failureOf(
+  action: ScenarioAction,
+  { attempt }: ActionResult,
+  missing: WriteComparison | null,
+  fromMs: number,
+): CheckReport {
+  const { settleWithinMs } = action.plan;
+  const isSilent = attempt.type === 'passed' && missing !== null;
+  const why = isSilent
+    ? `it succeeds, but ${comparisonLines(missing).join('; ').replaceAll('  ', ' ')}`
+    : outcomeText(attempt);
+  const detail = `does not work again within ${durationText(settleWithinMs)} of the heal: ${why}`;
+  return { ...action.failure('not-recovered', detail, fromMs, settleWithinMs), ...(isSilent && { writes: missing }) };
+}

@@ -1,0 +1,50 @@
+/** The table of a search with a row for each database, and a column for each of its faults. Pure. */
+import { displayWidth } from '../../base/display-width.ts';
+import { html, type Markup } from '../evidence/markup.ts';
+import { type DatabaseCell, databaseFaultTitles, type Exploration, trialMarks } from './result.ts';
+
+const caption = 'the time without writes, or what has failed';
+
+export function databaseLines(result: Pick<Exploration, 'databases'>): readonly string[] {
+  const { titles, rows } = gridOf(result);
+  if (rows.length === 0) return [];
+  const texts = [['', ...titles], ...rows.map(({ server, cells }) => [server, ...cells.map(textOf)])];
+  const widthOf = (column: number): number => Math.max(...texts.map((row) => displayWidth(row[column] ?? '')));
+  const padded = (text: string, column: number): string => text + ' '.repeat(widthOf(column) - displayWidth(text));
+  return [`${caption}:`, ...texts.map((row) => `  ${row.map(padded).join('   ').trimEnd()}`)];
+}
+
+/** A failed cell links to the section of its finding. */
+export function databaseTable(result: Pick<Exploration, 'databases' | 'findings'>): Markup | null {
+  const { titles, rows } = gridOf(result);
+  if (rows.length === 0) return null;
+  const cellOf = (cell: DatabaseCell | undefined): Markup => {
+    const at = result.findings.findIndex(({ file }) => file === cell?.finding);
+    const content = at < 0 ? textOf(cell) : html`<a href="#finding-${at}">${textOf(cell)}</a>`;
+    return html`<td class="${cell?.outcome ?? ''}">${content}</td>`;
+  };
+  return html`<table class="databases"><caption>Databases: ${caption}</caption>
+<thead><tr><th></th>${titles.map((title) => html`<th>${title}</th>`)}</tr></thead>
+<tbody>${rows.map(({ server, cells }) => html`<tr><th>${server}</th>${cells.map(cellOf)}</tr>`)}</tbody></table>`;
+}
+
+/** A column is left out if no database has its fault. */
+function gridOf({ databases = [] }: Pick<Exploration, 'databases'>): {
+  readonly titles: readonly string[];
+  readonly rows: readonly { readonly server: string; readonly cells: readonly (DatabaseCell | undefined)[] }[];
+} {
+  const columns = Object.entries(databaseFaultTitles).filter(([type]) =>
+    databases.some(({ cells }) => cells.some((cell) => cell.type === type)),
+  );
+  return {
+    titles: columns.map(([, title]) => title),
+    rows: databases.map(({ server, cells }) => ({
+      server,
+      cells: columns.map(([type]) => cells.find((cell) => cell.type === type)),
+    })),
+  };
+}
+
+function textOf(cell: DatabaseCell | undefined): string {
+  return cell === undefined ? '' : `${trialMarks[cell.outcome]} ${cell.text}`;
+}

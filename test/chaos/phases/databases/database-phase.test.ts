@@ -1,0 +1,224 @@
+import { setImmediate } from 'node:timers/promises';
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../../src/base/prng.ts';
+import { DatabasePhase } from '../../../../src/chaos/phases/databases/database-phase.ts';
+import { databaseFaultsOf, faultWords } from '../../../../src/chaos/phases/databases/faults.ts';
+import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
+import { type CheckReport, type ScenarioResult, severest } from '../../../../src/chaos/result/result.ts';
+import { judge } from '../../../../src/chaos/runner/judge.ts';
+import { databaseLines } from '../../../../src/chaos/search/database-table.ts';
+import { Deadline } from '../../../../src/chaos/search/deadline.ts';
+import { SearchEngine } from '../../../../src/chaos/search/engine.ts';
+import { findingOf } from '../../../../src/chaos/search/finding.ts';
+import type { Script } from '../../../../src/chaos/search/lab.ts';
+import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
+import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';
+import { Violations } from '../../../../src/chaos/search/violations.ts';
+import type { CallFacts } from '../../../../src/supervisor/observe/model.ts';
+import { ManualClock } from '../../../support/manual-clock.ts';
+import { liveProcess } from '../../../support/participants.ts';
+import { membersOf } from '../../runner/clusters/fake-cluster.ts';
+import { call, scenarioOf } from '../faults/shop.ts';
+
+const participants = [
+  ...['web', 'worker', 'seed', 'db', 'cache'].map((name) => liveProcess(name)),
+  ...membersOf('pg', ['pg1']),
+];
+
+function writes(caller: string, server: string, rest: Partial<CallFacts> = {}): CallFacts {
+  return { ...call(caller, server), protocol: 'postgres', hasWritten: true, inSteps: 'writes', ...rest };
+}
+
+function topologyOf(calls: readonly CallFacts[]) {
+  return { participants, tasks: ['seed'], calls, processes: [] };
+}
+
+it.each<[string, readonly CallFacts[], readonly string[]]>([
+  [
+    'one for each server',
+    [writes('worker', 'db'), writes('web', 'db'), writes('web', 'cache')],
+    ['web=db,worker=db', 'web=cache'],
+  ],
+  ['none for a server that is only read', [{ ...call('web', 'db'), protocol: 'postgres' }], []],
+  ['one if TLS hides the writes', [{ ...call('web', 'db'), protocol: 'postgres', isEncrypted: true }], ['web=db']],
+  ['none for the writes of a task', [writes('seed', 'db')], []],
+  ['none for a member of a declared cluster', [writes('web', 'pg1')], []],
+])('the managed failovers are %s', (_, calls, links) => {
+  expect(
+    databaseFaultsOf(topologyOf(calls), { actions: [] }).map((failover) =>
+      faultWords(failover).replace(/.*--link /, ''),
+    ),
+  ).toEqual(links);
+});
+
+const noEffect = 'no connection was made read-only';
+const withAction = 'actions: { action: { exec: order } }\nexplore: { only: [stale-primary, restart db, silence] }';
+
+/** `checksOf` returns the checks that do not pass in a run with these steps, which are JSON. */
+async function search(
+  checksOf: (steps: string) => readonly CheckReport[],
+  text = 'probes: { order: { exec: order, outage: 4s } }\nexplore: { only: [stale-primary, restart db] }',
+  calls: readonly CallFacts[] = [writes('web', 'db')],
+) {
+  const scenario = scenarioOf(text);
+  const topology = topologyOf(calls);
+  const violations = new Violations();
+  const scripts: Script[] = [];
+  const weakened: string[] = [];
+  const clock = new ManualClock();
+  const engine = new SearchEngine({
+    violations,
+    topology,
+    lab: {
+      room: () => setImmediate('any'),
+      async run(script, purpose) {
+        scripts.push(script);
+        await clock.advance(20_000);
+        const checks = checksOf(JSON.stringify(script.steps)).map(judge);
+        const outcome = severest(checks.map((check) => check.outcome));
+        const missed = checks.some(({ detail }) => detail === noEffect)
+          ? [{ action: 'fault', outcome: 'inconclusive', detail: noEffect }]
+          : [];
+        const waits = script.steps.flatMap(({ wait }) =>
+          wait ? { until: wait, outcome: 'passed', endMs: 0, downMs: 3_200 } : [],
+        );
+        const steps = [...missed, ...waits];
+        const result = {
+          outcome,
+          checks: missed.length > 0 ? [] : checks,
+          steps,
+          topology,
+        } as unknown as ScenarioResult; // the engine reads no more
+        const ran = { result, symptoms: symptomsOf(result), logs: [], evidence: null };
+        violations.record(ran, purpose);
+        return ran;
+      },
+    },
+    deadline: new Deadline(clock, 400_000, new AbortController().signal),
+    selection: new TrialSelection(scenario.explore),
+    phases: [
+      new DatabasePhase(scenario, databaseFaultsOf(topology, scenario)),
+      new FaultPhase({ scenario, probed: [], random: seededRandom(1), exclusionsOf: async () => new Map() }),
+    ],
+    listener: {
+      note() {},
+      planned() {},
+      learned() {},
+      weakened: (consistency) => weakened.push(consistency),
+      save: (failure, phase) => findingOf(failure, phase, String),
+    },
+  });
+  await engine.search();
+  return { ...engine.verdict(), scripts, weakened };
+}
+
+const failed = { outcome: 'failed', detail: '' } as const;
+const stuck: CheckReport = { ...failed, kind: 'probe', subject: 'order', code: 'not-recovered' };
+const crash: CheckReport = { ...failed, kind: 'process', subject: 'web', code: 'crashed', error: 'Error: reset' };
+const onlyInFailover = (report: CheckReport) => (steps: string) => (steps.includes('stale-primary') ? [report] : []);
+
+describe('a failure after a managed failover', () => {
+  it.each([stuck, crash])('fails the search, and says how to leave the trial out ($code)', async (report) => {
+    const { outcome, findings } = await search(onlyInFailover(report));
+    expect([outcome, findings.length]).toEqual(['failed', 1]);
+    expect(findings[0]?.hint).toMatch(/lifetime below 4s\n.*never fails over.*--except 'stale-primary db'$/);
+  });
+
+  it('names only the processes with a connection on which a write was refused', async () => {
+    const readOnly = { connections: 2, open: 2, error: 'READONLY' };
+    const calls = [
+      writes('web', 'db', { readOnly }),
+      writes('worker', 'db', { readOnly: { ...readOnly, stuck: { connections: 1, twiceSinceMs: 0 } } }),
+    ];
+    const { findings } = await search(onlyInFailover(stuck), undefined, calls);
+    expect(findings[0]?.holders).toBe('worker holds 1 read-only connection to db, on which a write was refused');
+  });
+
+  it.each([
+    [{}, 'inconclusive'],
+    [{ isCertain: true }, 'failed'],
+  ] as const)('that does not repeat, with %j, is %s', async (certainty, outcome) => {
+    let runs = 0;
+    const once = (steps: string) =>
+      steps.includes('stale-primary') && ++runs === 1 ? [{ ...stuck, ...certainty }] : [];
+    expect((await search(once)).outcome).toBe(outcome);
+  });
+
+  it('does not weaken the consistency by which the other trials are judged', async () => {
+    const staleRead = { ...failed, kind: 'history', code: 'not-linearizable', stillHolds: 'sequential' } as const;
+    expect(await search(onlyInFailover(staleRead))).toMatchObject({ weakened: [] });
+  });
+});
+
+const faultsOf = (scripts: readonly Script[]) =>
+  scripts.map(({ steps }) => steps.flatMap(({ fault }) => fault ?? []).join());
+
+it('with an action, the three faults of each database run before any repetition, and fill the table', async () => {
+  const down: CheckReport = { ...failed, kind: 'action', subject: 'action', code: 'not-recovered' };
+  const hang: CheckReport = { ...down, code: 'hangs', backAfterMs: 1 };
+  const checksOf = (steps: string) =>
+    steps.includes('stale-primary --link web=db')
+      ? [down]
+      : /silence --link web=db.*recovers/.test(steps)
+        ? [hang]
+        : [];
+  const result = await search(checksOf, withAction.replace('restart db', 'restart db, restart cache'), [
+    writes('web', 'db'),
+    writes('web', 'cache'),
+  ]);
+
+  expect(faultsOf(result.scripts).slice(0, 6)).toEqual([
+    'stale-primary --link web=db',
+    'stale-primary --link web=cache',
+    'restart db',
+    'restart cache',
+    'silence --link web=db',
+    'silence --link web=cache',
+  ]);
+  expect(databaseLines(result).slice(1)).toEqual([
+    '          managed failover          restart   silent connections',
+    '  db      ✗ the action stays down   ✓ 3.2 s   ✗ only a request hangs',
+    '  cache   ✓ 3.2 s                   ✓ 3.2 s   ✓ 3.2 s',
+  ]);
+  expect(result.findings.map(({ title }) => title)).toEqual([
+    'the action stays down after db fails over and new connections reach its read-only old primary',
+    'a request hangs, although later ones work, after the open connections to db go silent',
+  ]);
+});
+
+it('each fault of a database keeps its own scenario, also for one crash', async () => {
+  const { findings } = await search((steps) => (steps.includes('recovers') ? [crash] : []), withAction);
+  expect(findings.map(({ file }) => file).sort()).toEqual(['restart-db', 'silence-db', 'stale-primary-db']);
+});
+
+it.each([
+  ['writes', 'inconclusive'],
+  ['requests', 'passed'],
+] as const)(
+  'a failover without an effect is not tried; if the steps send %s, the search is %s',
+  async (inSteps, outcome) => {
+    const miss: CheckReport = { kind: 'run', outcome: 'inconclusive', code: 'undecided', detail: noEffect };
+    const result = await search(onlyInFailover(miss), undefined, [writes('web', 'db', { inSteps })]);
+    expect([result.outcome, result.trials[0]?.outcome]).toEqual([outcome, 'not-tried']);
+    expect([result.summary, ...result.caveats].join()).toMatch(/no connection was made read-only.* an action /);
+  },
+);
+
+it.each<[string, readonly CallFacts[]]>([
+  ["MySQL's protocol", [writes('web', 'db', { protocol: 'mysql' })]],
+  ['finds the primary by itself', [writes('web', 'db', { findsPrimary: true })]],
+  [
+    'Sentinel',
+    [writes('web', 'db', { protocol: 'redis' }), { ...call('web', 'cache'), protocol: 'redis', findsPrimary: true }],
+  ],
+])(
+  'a managed failover that would blame a correct program, or cannot work, is only a hint: %s',
+  async (reason, calls) => {
+    const { outcome, caveats, scripts } = await search(() => [], undefined, calls);
+    expect([outcome, caveats]).toEqual([
+      'passed',
+      [expect.stringMatching(`failover of db was not tried: .*${reason}`)],
+    ]);
+    expect(faultsOf(scripts).join()).not.toContain('stale-primary');
+  },
+);
