@@ -121,8 +121,10 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
   }
 }
 
-/** Returns the longest time for which an action or a probe did not work. */
-function downMsOf({ steps, probes = [] }: ScenarioResult): number {
-  const ofProbes = probes.flatMap(({ bad }) => bad.map(({ fromMs, toMs }) => toMs - fromMs));
-  return Math.max(0, ...steps.map(({ downMs = 0 }) => downMs), ...ofProbes);
+/** Returns the time from the beginning of the fault until the last action or probe worked again. */
+function downMsOf({ steps, probes = [], faults: [fault] = [] }: ScenarioResult): number {
+  const ofActions = steps.flatMap(({ downMs }) => downMs ?? []);
+  if (ofActions.length > 0 || fault === undefined) return Math.max(0, ...ofActions);
+  // The failures of a probe during the fault are excused, and so are not among its outages.
+  return Math.max(fault.toMs, ...probes.flatMap(({ bad }) => bad.map(({ toMs }) => toMs))) - fault.fromMs;
 }

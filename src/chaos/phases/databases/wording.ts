@@ -57,7 +57,9 @@ export function cellOf({ type }: DatabaseFault, entry: Entry<DatabaseFault>, dow
   return { ...cell, text: type === 'silence' && hasMissed ? 'no open connection' : 'not tried' };
 }
 
-function whatFailed({ kind, subject, says, severity, writes }: Symptom): string {
+function whatFailed({ kind, code, subject, says, severity, writes }: Symptom): string {
+  // How long a probe was watched differs between the repetitions of one finding.
+  if (kind === 'probe' && code === 'not-recovered') return `${subject} is not back in time`;
   if (kind !== 'action') return says.replace(/ (?:when|after)$/, '');
   const action = actionPhrase(subject.replace(/^action ?/, '') || 'action');
   if (severity === 'hang') return 'only a request hangs';

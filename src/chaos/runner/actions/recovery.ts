@@ -71,7 +71,7 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
     } else if (!works(result) && startMs > limitMs) {
       watchedUntilMs = stalls.runningMs() + stuckWatchMs;
       if (++lateFailures === lateFailuresMax) {
-        const isCertain = isStuckSince(calls(), Date.now() - (stalls.runningMs() - limitMs));
+        const isCertain = isStuckSince(calls(), clock.now() - (stalls.runningMs() - limitMs));
         const failure = failureOf(action, result, missingOf(result), fromMs);
         return { violation: { ...failure, ...(isCertain && { isCertain }) }, downMs: 0, detail: failure.detail };
       }

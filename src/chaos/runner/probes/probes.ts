@@ -192,7 +192,7 @@ export class Probes {
     const polled = await Promise.all(this.#polls);
     const pool = this.#stuckPool;
     const { run, clock } = this.#context;
-    const healedMs = Date.now() - (clock.monotonicMs() - (pool?.healMs ?? Number.POSITIVE_INFINITY));
+    const healedMs = clock.now() - (clock.monotonicMs() - (pool?.healMs ?? Number.POSITIVE_INFINITY));
     const reports = polled.map((polledReport, at): ProbeReport => {
       const outageMs = this.#polled[at]?.limits.outageMs ?? null;
       const report = withStuckPool(polledReport, outageMs, pool);
