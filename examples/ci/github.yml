@@ -20,4 +20,3 @@ jobs:
         with:
           # Add the folder `found` once you have committed a finding of `chaos explore`.
           scenarios: chaos/*.yaml
-          flags: --fail-on-warnings

@@ -7,7 +7,6 @@ chaos:
     RUNNER_SCRIPT_TIMEOUT: 15m
     # The job's servers and data are thrown away, so tests may change them.
     CLUSTERCTL_SHARE_DATA: '1'
-    CHAOS_FLAGS: --fail-on-warnings
   script:
     - npm ci
     # Add the folder `found` once you have committed a finding of `chaos explore`.

@@ -61,7 +61,7 @@ type Cluster struct {
 // Start returns a new cluster, by default of three members, once it has a leader. The cluster ends
 // with the test, even if the test is killed. A test that fails logs a summary of what happened.
 //
-// Warnings go to standard error. With the option "failOnWarnings", they also fail the test, at the
+// Warnings go to standard error. Unless "failOnWarnings" is false, they also fail the test, at the
 // next [Cluster.Reset] or at its end.
 func Start(t testing.TB, options ...Options) *Cluster {
 	t.Helper()

@@ -58,10 +58,10 @@ func TestFailureShowsTheSummaryAndLeavesNoData(t *testing.T) {
 
 func TestWarningFailsTheTestUnlessItIsAccepted(t *testing.T) {
 	wantFailure(t, "[fault-already-over]", func(t testing.TB) {
-		c := clusterctl.Start(t, clusterctl.Options{"members": 1, "failOnWarnings": true})
+		c := clusterctl.Start(t, clusterctl.Options{"members": 1})
 		c.During("restart etcd1", func(clusterctl.Fault) {})
 	})
-	c := clusterctl.Start(t, clusterctl.Options{"members": 1, "failOnWarnings": true})
+	c := clusterctl.Start(t, clusterctl.Options{"members": 1})
 	c.AcceptWarnings("fault-already-over")
 	c.During("restart etcd1", func(clusterctl.Fault) {})
 }

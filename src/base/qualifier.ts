@@ -3,10 +3,9 @@
  * list, and `preventsPass` alone decides which items turn a pass into an inconclusive result. Pure.
  */
 
-import { err, ok, type Result } from './result.ts';
 import { suggest } from './suggest.ts';
 
-/** A `blocker` prevents a pass, a `warning` puts it in doubt, and a `hint` is only advice. */
+/** A `blocker` prevents a pass, a `warning` does so unless the user accepts it, and a `hint` is only advice. */
 export type QualifierLevel = 'blocker' | 'warning' | 'hint';
 
 interface Row {
@@ -17,8 +16,6 @@ interface Row {
   readonly isInWarnings?: true;
   /** The blocker says that the test would reach development, or change data that is not the test's own: see `endsTest`. */
   readonly isHarmful?: true;
-  /** `stack` in `acceptWarnings` accepts this warning. Its causes are fixed: a new cause needs a code without this flag. */
-  readonly isOfStack?: true;
   /** A command that is no test, such as `start`, prints this item as a warning. */
   readonly isWarningOutsideTests?: true;
   /** For the manual, like `remedy`: Markdown, with links relative to docs/reference. */
@@ -131,117 +128,51 @@ const table = {
     remedy: 'take the port from `$CLUSTERCTL_PORT_NAME`, or declare the server as a service',
   },
 
-  'ignored-file': {
-    level: 'warning',
-    isOfStack: true,
-    meaning: '`.overmind.env` or a second settings file is not read',
-    remedy: 'remove the file, or pass `--env-rules overmind`',
-  },
   'procfile-line': {
     level: 'warning',
-    isOfStack: true,
     meaning: 'a line of the Procfile is ignored, or is no complete entry',
     remedy: 'correct the line',
   },
-  'env-line': {
-    level: 'warning',
-    isOfStack: true,
-    meaning: 'a line of an env file has no effect',
-    remedy: 'correct the line, or move the variable into `clusterctl.yaml`',
-  },
-  'unset-variable': {
-    level: 'warning',
-    isOfStack: true,
-    meaning: 'a command, a setting, an env file or a request uses a variable that has no value',
-    remedy: 'set the variable, or correct its name',
-  },
-  'ignored-setting': {
-    level: 'warning',
-    isOfStack: true,
-    meaning: '`--fresh` keeps some data, or a reload keeps the old `basePort`',
-    remedy: 'delete the data by hand, or start the run again',
-  },
-  'missing-program': {
-    level: 'warning',
-    isOfStack: true,
-    meaning: 'the Procfile names etcd or one of its tools by a path that does not exist',
-    remedy: 'build the program first, or write its name alone',
-  },
   'missing-member': {
     level: 'warning',
-    isOfStack: true,
     meaning: 'a member of a declared cluster may be missing after an unfinished change',
     remedy: 'add the member with `fault replace`',
   },
-  'not-saved': {
-    level: 'warning',
-    isOfStack: true,
-    meaning: 'the log history, or the record of who has written data, cannot be written',
-    remedy: 'make the folder in the message writable, or pass `--history=false`',
-  },
   'no-control': {
     level: 'warning',
-    isOfStack: true,
     meaning: 'a control socket or the admin sockets cannot be opened, so commands or faults do not reach the test',
     remedy: 'make the folder in the message usable',
   },
   'no-tracer': {
     level: 'warning',
-    isOfStack: true,
     meaning: 'disk faults miss a process, because [its tracer](disks.md) is missing or has failed',
     remedy: 'set `data` for the process, or see `clusterctl check --platform`',
   },
-  'http-proxy': {
-    level: 'warning',
-    isOfStack: true,
-    meaning: 'a proxy variable may lead local requests past the faults',
-    remedy: 'add `localhost,127.0.0.1` to `NO_PROXY`',
-  },
   'relay-error': {
     level: 'warning',
-    isOfStack: true,
     meaning: 'the relay could not pass on a connection, or drop packets',
     remedy: 'follow the message, as by raising the limit on open files',
-  },
-  'no-tap': {
-    level: 'warning',
-    meaning: 'without [the tap](links.md), faults on links miss some connections',
-    remedy: 'see `clusterctl check --platform`, or use [own addresses](links.md#own-addresses)',
   },
   'out-of-reach': {
     level: 'warning',
     meaning: 'the faults of a search cannot reach a server or a link',
     remedy: 'follow the message, as by declaring a [service](services.md)',
   },
-  'unknown-option': {
-    level: 'warning',
-    meaning: 'the library ignores an option',
-    remedy: 'correct or remove the option',
-  },
   'dropped-option': {
     level: 'warning',
     meaning: "pytest's fixture ignores an option of a marker that is not the closest, or a parameter that is no dict",
     remedy: 'set all options in the closest marker, or in an indirect parameter',
   },
-  'background-process': {
-    level: 'warning',
-    meaning: 'a script leaves a process behind, which is terminated',
-    remedy: 'use `parallel`, or end the script with `wait $!`',
-  },
   'bare-share': {
     level: 'warning',
-    meaning: 'a share without `%` may be misread',
+    meaning: 'a share without `%` in `clusterctl fault` may be misread; an error in scenarios and the libraries',
     remedy: 'write the share with `%`',
-  },
-  'doubtful-step': {
-    level: 'warning',
-    meaning: 'a step cannot do what it says, such as `resume` without a pause',
-    remedy: 'correct or remove the step',
   },
   'empty-check': {
     level: 'warning',
-    meaning: 'a check, a log probe or a load can find nothing',
-    remedy: 'give it a command, a URL, a pattern without slashes, or a rate above 0',
+    isOfSteps: true,
+    meaning: 'a step on single members could check nothing, such as `writes` at a member that is down',
+    remedy: 'correct or remove the step',
   },
   'health-only': {
     level: 'warning',
@@ -250,7 +181,7 @@ const table = {
   },
   'unmatched-pattern': {
     level: 'warning',
-    meaning: 'a pattern of `explore.only` or `explore.except` matches no trial',
+    meaning: 'a pattern of `explore.only` matches no trial; a hint for `explore.except`',
     remedy: 'correct the pattern; `--plan` lists the trials',
   },
   'ambiguous-response': {
@@ -258,24 +189,15 @@ const table = {
     meaning: 'the responses of a [workload](workloads.md) may be misread',
     remedy: 'set `done`, `empty` or `failed` for the operation',
   },
-  'silent-process': {
-    level: 'warning',
-    meaning: 'a process of `awaitCalls` has neither made nor received a call',
-    remedy: 'give it a ready check, or remove it from `awaitCalls`',
-  },
-  'unused-folder': {
-    level: 'warning',
-    meaning: 'a process has not written to its `data` folder',
-    remedy: 'correct `data`',
-  },
   'partial-fault': {
     level: 'warning',
-    meaning: 'a fault misses some of its traffic, or one of its variables does not reach the process',
+    meaning:
+      'traffic was seen to bypass a fault, or one of its variables does not reach the process; a hint for what it only may miss',
     remedy: 'see [what a fault misses](links.md#what-a-fault-misses), or pass the variable on',
   },
   crash: {
     level: 'warning',
-    meaning: 'a process has exited and was not restarted, or keeps crashing; a scenario fails instead',
+    meaning: 'a process has exited and was not restarted, or keeps crashing; [the test fails](#crashes-in-a-test)',
     remedy: 'read the log of the process',
   },
   'no-effect': {
@@ -310,12 +232,6 @@ const table = {
       '[a check](generated/check-timing.md), such as an `expect` or a wait for a leader, began under a timed fault, and succeeded only after that fault',
     remedy: 'drop `for`, and heal after the check',
   },
-  'outlasted-fault': {
-    level: 'warning',
-    isOfSteps: true,
-    meaning: 'a `run` step or a block of `during` began under a timed fault, and succeeded only after it',
-    remedy: 'drop `for`, or accept the warning if your code is meant to outlast the fault',
-  },
   'no-successor': {
     level: 'warning',
     meaning: 'no other member took over from the leader, in a step with `until: failover` or in any trial of a search',
@@ -340,6 +256,80 @@ const table = {
     remedy: 'put the cluster under test first in the Procfile',
   },
 
+  'ignored-file': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: '`.overmind.env` or a second settings file is not read',
+    remedy: 'remove the file, or pass `--env-rules overmind`',
+  },
+  'env-line': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'a line of an env file has no effect',
+    remedy: 'correct the line, or move the variable into `clusterctl.yaml`',
+  },
+  'unset-variable': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'a command, a setting or an env file uses a variable that has no value',
+    remedy: 'set the variable, or correct its name',
+  },
+  'ignored-setting': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning:
+      '`--fresh` keeps some data, a reload keeps the old `basePort`, or a word of `acceptWarnings` or `explore.except` matches nothing',
+    remedy: 'delete the data by hand, start the run again, or remove the word',
+  },
+  'missing-program': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'the Procfile names etcd or one of its tools by a path that does not exist',
+    remedy: 'build the program first, or write its name alone',
+  },
+  'not-saved': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'the log history, or the record of who has written data, cannot be written',
+    remedy: 'make the folder in the message writable, or pass `--history=false`',
+  },
+  'http-proxy': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'a proxy variable may lead local requests past the faults',
+    remedy: 'add `localhost,127.0.0.1` to `NO_PROXY`',
+  },
+  'no-tap': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'without [the tap](links.md), faults on links miss some connections',
+    remedy: 'see `clusterctl check --platform`, or use [own addresses](links.md#own-addresses)',
+  },
+  'doubtful-step': {
+    level: 'hint',
+    meaning: 'a step cannot do what it says, such as `resume` without a pause',
+    remedy: 'correct or remove the step',
+  },
+  'silent-process': {
+    level: 'hint',
+    meaning: 'a process of `awaitCalls` has neither made nor received a call',
+    remedy: 'give it a ready check, or remove it from `awaitCalls`',
+  },
+  'unused-folder': {
+    level: 'hint',
+    meaning: 'a process has not written to its `data` folder',
+    remedy: 'correct `data`',
+  },
+  'outlasted-fault': {
+    level: 'hint',
+    meaning: 'a `run` step or a block of `during` began under a timed fault, and succeeded only after it',
+    remedy: 'drop `for`, unless your code is meant to outlast the fault',
+  },
+  'background-process': {
+    level: 'hint',
+    meaning: 'a command of a script leaves a process behind, which is terminated',
+    remedy: 'use `parallel`, or end the script with `wait $!`',
+  },
   'slow-start': {
     level: 'hint',
     isInWarnings: true,
@@ -489,18 +479,6 @@ export type QualifierCode = keyof typeof table;
 
 export const qualifierCodes = Object.keys(table) as readonly QualifierCode[]; // Object.keys() widens the codes to strings
 
-/** Earlier releases had these codes, so files may still accept them. No item has them. */
-export const retiredCodes = [
-  'bypassed-cluster',
-  'stack-accepts-harm',
-  'ignored-exit-code',
-  'gap-ended-by-heal',
-  'recovery',
-] as const;
-
-/** What a user may accept. No item has the code `stack`: that code stands for all rows with `isOfStack`. */
-export type AcceptedCode = QualifierCode | 'stack' | (typeof retiredCodes)[number];
-
 export interface Qualifier {
   readonly level: QualifierLevel;
   readonly code: QualifierCode;
@@ -519,9 +497,11 @@ export interface Hint extends Qualifier {
 /** What the user has decided about warnings. */
 export interface WarningPolicy {
   readonly failOnWarnings: boolean;
-  readonly acceptWarnings: readonly AcceptedCode[];
+  /** Only the code of a warning has an effect. */
+  readonly acceptWarnings: readonly string[];
 }
 
+export const defaultPolicy: WarningPolicy = { failOnWarnings: true, acceptWarnings: [] };
 export const lenientPolicy: WarningPolicy = { failOnWarnings: false, acceptWarnings: [] };
 
 /** The type of the result has the level of the code, so that the compiler knows what may be printed without the list. */
@@ -550,22 +530,25 @@ export function isQualifierCode(word: string): word is QualifierCode {
   return Object.hasOwn(table, word);
 }
 
-/**
- * Parses a code that the user accepts. A hint is allowed, so that a later release may lower a warning to a hint. So is a
- * harmful code, without effect: a file that names the code still runs as long as the cause is absent.
- */
-export function parseAcceptedCode(word: string): Result<AcceptedCode, string> {
-  const other = [...retiredCodes, 'stack' as const].find((code) => code === word);
-  if (other !== undefined) return ok(other);
-  if (isQualifierCode(word)) {
-    const { level, isHarmful } = rowOf(word);
-    return level === 'blocker' && !isHarmful ? err(`${word} is a blocker, which cannot be accepted`) : ok(word);
-  }
+/** Returns a hint for each word that is not the code of a warning. It is no error, because a stored file may have a code of an earlier release. */
+export function acceptanceHints(words: readonly string[], place: string | null = null): readonly Hint[] {
+  const known: readonly string[] = qualifierCodes.filter((code) => table[code].level === 'warning');
+  return [...new Set(words)]
+    .filter((word) => !known.includes(word))
+    .map((word) => {
+      const near = isQualifierCode(word) ? null : suggest(word, known);
+      const advice = near === null ? 'remove it from the accepted warnings' : `did you mean ${near}?`;
+      return qualifier(
+        'ignored-setting',
+        `${word} is not the code of a warning, so it accepts nothing: ${advice}`,
+        place,
+      );
+    });
+}
 
-  const known = qualifierCodes.filter((code) => table[code].level === 'warning');
-  const near = suggest(word, known);
-  const advice = near === null ? `the codes are ${known.join(', ')}` : `did you mean ${near}?`;
-  return err(`unknown warning code ${word}: ${advice}`);
+/** For a cause that only may spoil the pass. */
+export function asHint(item: Qualifier): Hint {
+  return { ...item, level: 'hint' };
 }
 
 /** A flag overrides `failOnWarnings` of the file, and adds to the file's accepted codes. */
@@ -580,17 +563,18 @@ export function mergedPolicy(ofFile: WarningPolicy, ofFlags: Partial<WarningPoli
 export function underPolicy(items: readonly Qualifier[], policy: WarningPolicy): readonly Qualifier[] {
   const distinct = new Map(items.map((item) => [JSON.stringify([item.code, item.place, item.text]), item]));
   return [...distinct.values()].map((item) =>
-    item.level === 'warning' && accepts(policy, item.code) ? { ...item, isAccepted: true } : item,
+    item.level === 'warning' && policy.acceptWarnings.includes(item.code) ? { ...item, isAccepted: true } : item,
   );
 }
 
-function accepts({ acceptWarnings }: WarningPolicy, code: QualifierCode): boolean {
-  return acceptWarnings.includes(code) || (rowOf(code).isOfStack === true && acceptWarnings.includes('stack'));
+export function preventsPass({ level, code }: Pick<Qualifier, 'level' | 'code'>, policy: WarningPolicy): boolean {
+  if (level === 'warning') return (policy.failOnWarnings || code === 'crash') && !policy.acceptWarnings.includes(code);
+  return level === 'blocker';
 }
 
-export function preventsPass({ level, code }: Pick<Qualifier, 'level' | 'code'>, policy: WarningPolicy): boolean {
-  if (level === 'warning') return policy.failOnWarnings && !accepts(policy, code);
-  return level === 'blocker';
+/** Whether these items, which prevent a pass, make the test fail. Otherwise it is inconclusive. */
+export function failsTest(preventing: readonly Qualifier[]): boolean {
+  return preventing.some(({ code }) => code === 'crash');
 }
 
 /** Whether the item refuses a test at once, whatever its policy says: going on would only do harm. */

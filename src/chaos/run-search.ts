@@ -1,7 +1,7 @@
 /** Runs `chaos explore` from its first run to the result: learns the application, chooses the phases, and starts the engine. */
 
 import type { Complaint } from '../base/files/checked-yaml.ts';
-import { qualifier, qualifiersOf, underPolicy } from '../base/qualifier.ts';
+import { asHint, qualifier, qualifiersOf, underPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { isVolatile } from '../supervisor/participant.ts';
@@ -161,7 +161,11 @@ function listenerOf(
         if (!kinds.some((kind) => kind.ownsPattern?.(pattern, scenario) && kind.mustMatch?.(pattern, key))) continue;
         const nearest = selection.nearest(pattern);
         const hint = nearest === null ? 'chaos explore --plan lists the trials' : `did you mean ${nearest}?`;
-        lab.qualify(qualifier('unmatched-pattern', `explore.${key}: no planned trial matches ${pattern}: ${hint}`));
+        const unmatched = qualifier(
+          'unmatched-pattern',
+          `explore.${key}: no planned trial matches ${pattern}: ${hint}`,
+        );
+        lab.qualify(key === 'only' ? unmatched : asHint(unmatched));
       }
     },
     learned(topology) {

@@ -121,7 +121,7 @@ export class ChaosScreen {
    * notice.
    */
   report(notice: Redacted<Notice>): void {
-    if (isQualifier(notice) && (rowOf(notice.code).isOfStack || notice.place === null)) {
+    if (isQualifier(notice) && (!rowOf(notice.code).isOfSteps || notice.place === null)) {
       if (this.#stackWarnings.has(noticeText(notice))) return;
       this.#stackWarnings.add(noticeText(notice));
     }

@@ -3,7 +3,7 @@
 import { formatProblem, noticeOf } from '../base/files/problem.ts';
 import { errnoText } from '../base/go/errno.ts';
 import { isQualifier, noticeText } from '../base/notice.ts';
-import type { Hint, Qualifier } from '../base/qualifier.ts';
+import { acceptanceHints, atPlace, type Hint, type Qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWords } from '../base/shell-word.ts';
 import { errorsAndWarnings } from '../chaos/runner/lint/lint.ts';
@@ -46,13 +46,21 @@ async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<
   const read = readScenario(file);
   if (!read.ok) return read;
 
-  const { setup, steps } = read.value.scenario;
+  const { setup, steps, policy } = read.value.scenario;
   const problems = await errorsAndWarnings(read.value.scenario, file, flags);
-  const qualifiers = [...faultQualifiers(file, [...setup, ...steps]), ...problems.map(noticeOf).filter(isQualifier)];
+  const ofFaults = faultQualifiers(file, [...setup, ...steps]);
+  const qualifiers = [
+    ...acceptanceHints(policy.acceptWarnings, file),
+    ...ofFaults.filter(({ level }) => level === 'hint'),
+    ...problems.map(noticeOf).filter(isQualifier),
+  ];
   reportAll(qualifiers.map(noticeText), complain);
 
-  const errors = problems.filter(({ severity }) => severity === 'error');
-  return errors.length === 0 ? ok({ ...read.value, qualifiers }) : err(errors.map(formatProblem));
+  const errors = [
+    ...ofFaults.flatMap(({ level, place, text }) => (level === 'hint' ? [] : atPlace(place, text))),
+    ...problems.filter(({ severity }) => severity === 'error').map(formatProblem),
+  ];
+  return errors.length === 0 ? ok({ ...read.value, qualifiers }) : err(errors);
 }
 
 function faultQualifiers(file: string, steps: readonly Step[]): Qualifier[] {

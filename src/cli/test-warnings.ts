@@ -1,7 +1,7 @@
-/** Prints the warnings of `clusterctl test`, which shows no output of its processes, and applies `--fail-on-warnings`. */
+/** Prints the warnings of `clusterctl test`, which shows no output of its processes, and gives them their exit code. */
 
 import { isQualifier, noticeText } from '../base/notice.ts';
-import { preventsPass, type Qualifier, type WarningPolicy } from '../base/qualifier.ts';
+import { failsTest, preventsPass, type Qualifier, type WarningPolicy } from '../base/qualifier.ts';
 import { historyClock } from '../chaos/clock.ts';
 import { isWaitState } from '../chaos/runner/faults/check-timing.ts';
 import { TestJudge } from '../chaos/runner/test-judge.ts';
@@ -25,11 +25,7 @@ export class TestWarnings {
 
   /** Watches the run until it ends. The returned function reports on the test, once the test's command has exited. */
   watch(run: Run): () => Promise<void> {
-    const judge = new TestJudge(
-      run,
-      historyClock,
-      '--exit-on-error fails the test on a crash, and --keep keeps the logs',
-    );
+    const judge = new TestJudge(run, historyClock, '--keep keeps the logs');
     run.ending.addEventListener('abort', () => judge.close());
     const waits: Promise<readonly Qualifier[]>[] = [];
     run.onWaited = ({ state, waitedMs: tookMs, members, clusters }) => {
@@ -58,8 +54,11 @@ export class TestWarnings {
     const codes = [...new Set(this.#preventing.map((item) => item.code))].join(',');
     const isBlocked = this.#preventing.some(({ level }) => level === 'blocker');
     const advice = isBlocked ? 'remove the cause' : `remove the cause, or pass --accept-warnings ${codes}`;
-    complain(`the command has passed, but the test is inconclusive because of ${codes}: ${advice}`);
-    return exitCode.undecided;
+    const hasFailed = failsTest(this.#preventing);
+    complain(
+      `the command has passed, but the test ${hasFailed ? 'has failed' : 'is inconclusive'} because of ${codes}: ${advice}`,
+    );
+    return hasFailed ? exitCode.failed : exitCode.undecided;
   }
 
   get #preventing(): readonly Qualifier[] {

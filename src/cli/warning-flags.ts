@@ -1,17 +1,18 @@
-/** The flags that turn warnings into a result other than a pass. */
+/** The flags that let a test pass despite its warnings. */
 
-import { type AcceptedCode, parseAcceptedCode, type WarningPolicy } from '../base/qualifier.ts';
-import { ok, type Result } from '../base/result.ts';
+import { acceptanceHints, type Hint, type WarningPolicy } from '../base/qualifier.ts';
+import { ok } from '../base/result.ts';
+import { complain } from './complain.ts';
 import { type Flag, listFlag, switchFlag, type Values } from './flags.ts';
 
-const acceptFlag: Flag<readonly AcceptedCode[]> = {
+const acceptFlag: Flag<readonly string[]> = {
   ...listFlag('Let these warnings pass: codes, separated by commas', 'CODES'),
   default: [],
-  parse: parseCodes,
+  parse: (text, earlier) => ok([...earlier, ...text.split(',').flatMap((word) => word.trim() || [])]),
 };
 
 const failFlag: Flag<boolean | null> = {
-  ...switchFlag('A pass with a warning is inconclusive (exit code 3)'),
+  ...switchFlag('With =false, a warning does not prevent a pass'),
   default: null,
 };
 
@@ -26,12 +27,9 @@ export function policyOf(flags: Values<typeof warningFlags>): Partial<WarningPol
   return { ...(failOnWarnings !== null && { failOnWarnings }), acceptWarnings: flags['accept-warnings'] };
 }
 
-function parseCodes(text: string, earlier: readonly AcceptedCode[]): Result<readonly AcceptedCode[], string> {
-  const codes = [...earlier];
-  for (const word of text.split(',')) {
-    const code = parseAcceptedCode(word.trim());
-    if (!code.ok) return code;
-    codes.push(code.value);
-  }
-  return ok(codes);
+/** Prints a hint for each word of `--accept-warnings` that accepts nothing, and returns these hints. */
+export function showAcceptanceHints(flags: Values<typeof warningFlags>): readonly Hint[] {
+  const hints = acceptanceHints(flags['accept-warnings']);
+  for (const hint of hints) complain(hint);
+  return hints;
 }

@@ -63,11 +63,11 @@ export interface ClusterOptions {
   /** How long it may take until everything is ready. The default is a minute. */
   readonly readyWithin?: Time;
   /**
-   * After a warning, such as a fault without an effect or a crash of a process, the next `check()`, `reset()` or
-   * `close()` does its work and then rejects with the code `inconclusive`. The default is false.
+   * After a warning, such as a fault without an effect, the next `check()`, `reset()` or `close()` does its work and
+   * then rejects with the code `inconclusive`. With false, only a crash makes it reject. The default is true.
    */
   readonly failOnWarnings?: boolean;
-  /** The codes of the warnings that `failOnWarnings` lets pass, such as `crash`. They are still emitted. */
+  /** The codes of the warnings that do not fail the test, such as `crash`. They are still emitted. */
   readonly acceptWarnings?: readonly string[];
 }
 
@@ -441,6 +441,8 @@ export type ClusterErrorCode =
   | 'refused'
   /** A fault had no effect, or a check could not decide whether a promise was kept. */
   | 'inconclusive'
+  /** A process has exited and stayed down, or keeps crashing. */
+  | 'crashed'
   /** The cluster has lost a write, or broken another promise. */
   | 'broken-promise'
   /** The cluster is closed, or its supervisor has exited. */

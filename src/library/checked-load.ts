@@ -2,7 +2,6 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
 import { timeAxis } from '../chaos/history/time-axis.ts';
 import type { LoadedCluster, LoadTarget } from '../chaos/load/etcd/api.ts';
@@ -12,9 +11,9 @@ import type { Span } from '../chaos/result/result.ts';
 import { judge } from '../chaos/runner/judge.ts';
 import type { GapVerdict } from '../chaos/runner/test-judge.ts';
 import { ClusterError, type Load, type LoadOptions, type PassedCheck } from './api.ts';
+import { requireKnown } from './known-options.ts';
 import { monotonicMs, nextPoll } from './real-time.ts';
 import { milliseconds } from './time.ts';
-import type { Warnings } from './warnings.ts';
 
 export class CheckedLoad implements Load {
   readonly thread: LoadThread;
@@ -106,8 +105,8 @@ export class CheckedLoad implements Load {
   }
 }
 
-/** Warns about unknown options, and about a load without operations, whose checks would have nothing to judge. */
-export function warnOfLoadOptions(options: LoadOptions, warnings: Warnings): void {
+/** Throws a TypeError at unknown options, and at a load without operations, whose checks would have nothing to judge. */
+export function checkLoadOptions(options: LoadOptions): void {
   // `compactions` and `valueBytes` are not in `LoadOptions`, but reach the plan like the other rates.
   const known = {
     puts: true,
@@ -126,10 +125,11 @@ export function warnOfLoadOptions(options: LoadOptions, warnings: Warnings): voi
     compactions: true,
     valueBytes: true,
   } as const;
-  warnings.ofUnknown('load()', options, known);
+  requireKnown('load()', options, known);
 
   const rates = operations.flatMap((operation) => options[operation] ?? []);
   if (rates.length === 0 || rates.some((rate) => rate !== 0)) return;
-  const text = 'load() sends no requests, because all of its rates are 0: raise one, or omit them for the default load';
-  warnings.add([qualifier('empty-check', text)], { isReleased: true });
+  throw new TypeError(
+    'load() sends no requests, because all of its rates are 0: raise one, or omit them for the default load',
+  );
 }

@@ -13,7 +13,7 @@ export function parseFaultLine(line: unknown, report: (item: Qualifier) => void)
   const parsed = parseFault(words);
   if (!parsed.ok) throw new TypeError(parsed.error);
   const warning = bareShareWarning(parsed.value, words);
-  if (warning !== null) report(warning);
+  if (warning !== null) throw new TypeError(warning.text);
   for (const hint of repeatedFlagHints(words)) report(hint);
   return parsed.value;
 }

@@ -4,6 +4,7 @@ import { shellWord } from '../base/shell-word.ts';
 import { membersMax } from '../supervisor/formation.ts';
 import type { ClusterOptions } from './api.ts';
 import { etcdProgram, etcdPrograms, recoveryName, releaseName } from './etcd-program.ts';
+import { requireKnown } from './known-options.ts';
 import { RunningCluster } from './running-cluster.ts';
 import { type SupervisorProcess, startSupervisor } from './supervisor-process.ts';
 import { isDuration, milliseconds } from './time.ts';
@@ -33,11 +34,11 @@ const knownOptions: Record<keyof ClusterOptions, true> = {
 /** Resolves when the cluster is ready. Rejects with a TypeError for invalid options, or with a ClusterError. */
 export async function openCluster(options: ClusterOptions, show: ShowQualifier): Promise<RunningCluster> {
   const policy = {
-    failOnWarnings: options.failOnWarnings !== undefined && isOn(options.failOnWarnings, 'failOnWarnings'),
+    failOnWarnings: isOn(options.failOnWarnings, 'failOnWarnings'),
     acceptWarnings: acceptedCodes(options.acceptWarnings ?? []),
   };
+  requireKnown('startCluster()', options, knownOptions);
   const warnings = new Warnings(policy, show);
-  warnings.ofUnknown('startCluster()', options, knownOptions);
   try {
     const supervisor = await startWith(options);
     warnings.add(supervisor.ready.qualifiers, { isReleased: options.procfile !== undefined });

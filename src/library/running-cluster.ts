@@ -48,7 +48,7 @@ import {
   type Time,
   type WaitOptions,
 } from './api.ts';
-import { CheckedLoad, warnOfLoadOptions } from './checked-load.ts';
+import { CheckedLoad, checkLoadOptions } from './checked-load.ts';
 import { etcdProgram, releaseName } from './etcd-program.ts';
 import {
   changeFault,
@@ -64,6 +64,7 @@ import {
   rateFault,
   starveFault,
 } from './fault-commands.ts';
+import { requireKnown } from './known-options.ts';
 import { untilMembersListen } from './member-ports.ts';
 import { writtenSince } from './process-log.ts';
 import { monotonicMs, nextPoll } from './real-time.ts';
@@ -146,18 +147,18 @@ export class RunningCluster implements Cluster {
   }
 
   async leader(options: WaitOptions = {}): Promise<Leader> {
-    this.#warnings.ofUnknown('leader()', options, { within: true });
+    requireKnown('leader()', options, { within: true });
     return this.#leaderIn(await this.#judgedWait('leader', options));
   }
 
   async newLeader(options: WaitOptions = {}): Promise<Leader> {
-    this.#warnings.ofUnknown('newLeader()', options, { within: true });
+    requireKnown('newLeader()', options, { within: true });
     const observation = await this.#judgedWait('new-leader', options);
     return this.#leaderIn(withNewLeader(observation)[0] ?? observation);
   }
 
   async caughtUp(options: WaitOptions = {}): Promise<void> {
-    this.#warnings.ofUnknown('caughtUp()', options, { within: true });
+    requireKnown('caughtUp()', options, { within: true });
     await this.#judgedWait('caught-up', options);
   }
 
@@ -177,7 +178,7 @@ export class RunningCluster implements Cluster {
   }
 
   async kill(target: Target, options: KillOptions = {}): Promise<Fault> {
-    this.#warnings.ofUnknown('kill()', options, {
+    requireKnown('kill()', options, {
       for: true,
       loseUnsynced: true,
       tearWal: true,
@@ -185,23 +186,22 @@ export class RunningCluster implements Cluster {
       keep: true,
       before: true,
     });
-    if (options.before)
-      this.#warnings.ofUnknown('kill()', options.before, { call: true, file: true, nth: true, during: true });
+    if (options.before) requireKnown('kill()', options.before, { call: true, file: true, nth: true, during: true });
     return this.#inject(killFault(target, options));
   }
 
   async stop(target: Target, options: FaultOptions = {}): Promise<Fault> {
-    this.#warnings.ofUnknown('stop()', options, { for: true });
+    requireKnown('stop()', options, { for: true });
     return this.#inject(processFault('stop', target, options));
   }
 
   async pause(target: Target, options: FaultOptions = {}): Promise<Fault> {
-    this.#warnings.ofUnknown('pause()', options, { for: true });
+    requireKnown('pause()', options, { for: true });
     return this.#inject(processFault('pause', target, options));
   }
 
   async restart(target: Target, options: RestartOptions = {}): Promise<void> {
-    this.#warnings.ofUnknown('restart()', options, { etcd: true, etcdVersion: true });
+    requireKnown('restart()', options, { etcd: true, etcdVersion: true });
     const { etcd, etcdVersion } = options;
     const release = etcdVersion === undefined ? {} : { etcdVersion: releaseName(etcdVersion) };
     if (etcd === undefined) return void (await this.#execute({ type: 'restart', target, ...release }));
@@ -228,7 +228,7 @@ export class RunningCluster implements Cluster {
   }
 
   async partition(shape: PartitionShape, options: PartitionOptions = {}): Promise<Fault> {
-    this.#warnings.ofUnknown('partition()', shape, {
+    requireKnown('partition()', shape, {
       isolate: true,
       halves: true,
       bridge: true,
@@ -236,45 +236,45 @@ export class RunningCluster implements Cluster {
       links: true,
       leader: true,
     });
-    this.#warnings.ofUnknown('partition()', options, { ...messageKeys, mode: true });
+    requireKnown('partition()', options, { ...messageKeys, mode: true });
     return this.#inject(partitionFault(shape, options));
   }
 
   async delay(by: Time, options: LinkOptions & { readonly jitter?: Time } = {}): Promise<Fault> {
-    this.#warnings.ofUnknown('delay()', options, { ...linkKeys, jitter: true });
+    requireKnown('delay()', options, { ...linkKeys, jitter: true });
     return this.#inject(delayFault(by, options));
   }
 
   async loss(share: number, options: LinkOptions = {}): Promise<Fault> {
-    this.#warnings.ofUnknown('loss()', options, linkKeys);
+    requireKnown('loss()', options, linkKeys);
     return this.#inject(lossFault(share, options));
   }
 
   async rate(bytesPerSecond: number, options: LinkOptions): Promise<Fault> {
-    this.#warnings.ofUnknown('rate()', options, linkKeys);
+    requireKnown('rate()', options, linkKeys);
     return this.#inject(rateFault(bytesPerSecond, options));
   }
 
   async cutAfter(bytes: number, options: LinkOptions): Promise<Fault> {
-    this.#warnings.ofUnknown('cutAfter()', options, linkKeys);
+    requireKnown('cutAfter()', options, linkKeys);
     return this.#inject(cutAfterFault(bytes, options));
   }
 
   async disk(target: Target, trouble: DiskTrouble, options: FaultOptions = {}): Promise<Fault> {
-    this.#warnings.ofUnknown('disk()', trouble, { slow: true, fail: true, full: true, short: true });
-    this.#warnings.ofUnknown('disk()', options, { for: true });
+    requireKnown('disk()', trouble, { slow: true, fail: true, full: true, short: true });
+    requireKnown('disk()', options, { for: true });
     return this.#inject(diskFault(target, trouble, options));
   }
 
   async clock(target: Target, trouble: ClockTrouble, options: FaultOptions = {}): Promise<Fault> {
-    this.#warnings.ofUnknown('clock()', trouble, { jump: true, strobe: true, drift: true });
-    this.#warnings.ofUnknown('clock()', options, { for: true });
+    requireKnown('clock()', trouble, { jump: true, strobe: true, drift: true });
+    requireKnown('clock()', options, { for: true });
     return this.#inject(clockFault(target, trouble, options));
   }
 
   async starve(target: Target, of: Shortage, options: FaultOptions = {}): Promise<Fault> {
-    this.#warnings.ofUnknown('starve()', of, { cpu: true, files: true, memory: true });
-    this.#warnings.ofUnknown('starve()', options, { for: true });
+    requireKnown('starve()', of, { cpu: true, files: true, memory: true });
+    requireKnown('starve()', options, { for: true });
     return this.#inject(starveFault(target, of, options));
   }
 
@@ -283,17 +283,16 @@ export class RunningCluster implements Cluster {
     what: 'wal' | 'database' | 'snapshot' | 'wipe',
     options: FaultOptions & Forceable = {},
   ): Promise<Fault> {
-    this.#warnings.ofUnknown('damage()', options, { for: true, force: true });
+    requireKnown('damage()', options, { for: true, force: true });
     return this.#inject(damageFault(target, what, options));
   }
 
   async change(change: ClusterChange, options: FaultOptions = {}): Promise<Fault> {
     if (typeof change === 'object') {
-      this.#warnings.ofUnknown('change()', change, changeKeys);
-      if ('restore' in change)
-        this.#warnings.ofUnknown('change()', change.restore, { bumpRevision: true, force: true });
+      requireKnown('change()', change, changeKeys);
+      if ('restore' in change) requireKnown('change()', change.restore, { bumpRevision: true, force: true });
     }
-    this.#warnings.ofUnknown('change()', options, { for: true });
+    requireKnown('change()', options, { for: true });
     return this.#inject(changeFault(change, options));
   }
 
@@ -308,7 +307,7 @@ export class RunningCluster implements Cluster {
     return this.#changes.track(async () => {
       // The table of faults is loaded only by programs that use the table.
       const { parseFaultLine } = await import('./fault-line.ts');
-      const command = parseFaultLine(line, (item) => this.qualify(item, { isReleased: item.code === 'bare-share' }));
+      const command = parseFaultLine(line, (item) => this.qualify(item));
       const reply = await this.#carryOut(command);
       return { ...reply, fault: command.type === 'list' || command.type === 'heal' ? null : this.#faultOf(reply) };
     });
@@ -370,7 +369,7 @@ export class RunningCluster implements Cluster {
   }
 
   async load(options: LoadOptions = {}): Promise<Load> {
-    warnOfLoadOptions(options, this.#warnings);
+    checkLoadOptions(options);
     if (this.#isChecking) throw stillChecking();
     if (this.#load !== null) throw new ClusterError('refused', 'a load is already running: call check() first');
     // Report a closed or exited cluster directly. The load would only report missing responses.
@@ -391,7 +390,7 @@ export class RunningCluster implements Cluster {
   }
 
   async check(options: CheckOptions = {}): Promise<readonly PassedCheck[]> {
-    this.#warnings.ofUnknown('check()', options, { writeGap: true, within: true });
+    requireKnown('check()', options, { writeGap: true, within: true });
     const { writeGap, within = recoveryMs } = options;
     const writeGapMs = writeGap === undefined ? null : milliseconds(writeGap, 'writeGap');
     if (this.#isChecking) throw stillChecking();
@@ -422,7 +421,7 @@ export class RunningCluster implements Cluster {
   }
 
   async reset(options: ResetOptions = {}): Promise<void> {
-    this.#warnings.ofUnknown('reset()', options, { rootPassword: true, within: true });
+    requireKnown('reset()', options, { rootPassword: true, within: true });
     const { rootPassword = null, within = recoveryMs } = options;
     if (rootPassword !== null && typeof rootPassword !== 'string')
       throw new TypeError('rootPassword: expected a string');

@@ -1,13 +1,14 @@
 /**
  * The qualifiers of one cluster's tests: shows each qualifier, and turns the qualifiers into an error if
- * `failOnWarnings` says so.
+ * they prevent a pass.
  */
 import {
-  type AcceptedCode,
+  acceptanceHints,
+  asHint,
   atPlace,
   endedText,
   endsTest,
-  parseAcceptedCode,
+  failsTest,
   preventsPass,
   type Qualifier,
   type QualifierCode,
@@ -17,7 +18,6 @@ import {
   underPolicy,
   type WarningPolicy,
 } from '../base/qualifier.ts';
-import { suggest } from '../base/suggest.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import { ClusterError } from './api.ts';
 
@@ -26,9 +26,6 @@ import { ClusterError } from './api.ts';
  * raise its items.
  */
 export type ShowQualifier = (item: Qualifier, isReleased: boolean) => void;
-
-/** Has every key of `T`, or of any of its variants, so that the compiler rejects a list that lacks a new option. */
-type KnownOptions<T> = Record<T extends unknown ? keyof T : never, true>;
 
 /** The exit code of a program that has ended before a warning could fail its test, as for an inconclusive scenario. */
 const inconclusiveExitCode = 3;
@@ -51,7 +48,7 @@ export class Warnings {
   readonly #policy: WarningPolicy;
   readonly #show: ShowQualifier;
   /** The codes that only the current test accepts. */
-  #accepted: readonly AcceptedCode[] = [];
+  #accepted: readonly string[] = [];
   /** The lines of the current test's items, so that each item counts once. */
   readonly #known = new Set<string>();
   /** The items that no call has judged yet. */
@@ -60,6 +57,7 @@ export class Warnings {
   constructor(policy: WarningPolicy, show: ShowQualifier) {
     this.#policy = policy;
     this.#show = show;
+    this.add(acceptanceHints(policy.acceptWarnings));
   }
 
   add(items: readonly Qualifier[], { isReleased = false } = {}): void {
@@ -74,28 +72,16 @@ export class Warnings {
     }
   }
 
-  /** Warns about each option that is not one of `known`. `caller` is the function that was given the options. */
-  ofUnknown<T extends object>(caller: string, options: T, known: NoInfer<KnownOptions<T>>): void {
-    const names = Object.keys(known);
-    const texts = Object.keys(options)
-      .filter((option) => !names.includes(option))
-      .map((name) => {
-        const near = suggest(name, names);
-        const hint = near === null ? `the options are ${names.join(', ')}` : `did you mean ${near}?`;
-        return `${caller} ignores the unknown option ${name}: ${hint}`;
-      });
-    this.add(qualifiersOf('unknown-option', texts), { isReleased: true });
-  }
-
   /** Warns if a fault may test less than the program assumes, because a program does not see the text of a fault. */
   ofReply(
     { faults, doubt, hint, gaps = [], qualifiers = [] }: FaultReply,
     services: readonly { readonly name: string }[],
   ): void {
     const hitsService = services.some(({ name }) => faults.some(({ targets }) => targets.includes(name)));
+    const unseen = gaps.filter((gap) => !qualifiers.some(({ text }) => text === gap));
     const misses = [
       ...(doubt === undefined ? [] : [qualifier('no-effect', doubt)]),
-      ...(hitsService ? qualifiersOf('partial-fault', gaps) : []),
+      ...(hitsService ? qualifiersOf('partial-fault', unseen).map(asHint) : []),
       ...(hitsService && hint !== undefined ? [qualifier('no-effect-yet', hint)] : []),
     ];
     this.add(misses, { isReleased: true });
@@ -103,8 +89,9 @@ export class Warnings {
   }
 
   /** Accepts these codes for all of the current test, also for the test's earlier warnings. */
-  accept(codes: readonly AcceptedCode[]): void {
+  accept(codes: readonly string[]): void {
     this.#accepted = [...this.#accepted, ...codes];
+    this.add(acceptanceHints(codes));
   }
 
   /** Whether a warning with this code would fail the current test. */
@@ -120,10 +107,11 @@ export class Warnings {
     if (preventing.length === 0) return null;
     const harmful = preventing.filter(endsTest);
     const advice =
-      harmful.length > 0
-        ? endedText(harmful)
-        : 'failOnWarnings is set: remove the cause, or pass the code in brackets to acceptWarnings';
-    return new ClusterError('inconclusive', [...preventing.map(qualifierLine), advice].join('\n'));
+      harmful.length > 0 ? endedText(harmful) : 'remove the cause, or pass the code in brackets to acceptWarnings';
+    return new ClusterError(
+      failsTest(preventing) ? 'crashed' : 'inconclusive',
+      [...preventing.map(qualifierLine), advice].join('\n'),
+    );
   }
 
   /** Like `takeError`. The next test starts without the warnings and the accepted codes of this test. */
@@ -143,16 +131,12 @@ export class Warnings {
     const error = this.takeError();
     if (error === null) return;
     process.stderr.write(`clusterctl: ${error.message}\n`);
-    if (code === 0) process.exitCode = inconclusiveExitCode;
+    if (code === 0) process.exitCode = error.code === 'crashed' ? 1 : inconclusiveExitCode;
   };
 }
 
-/** Throws a TypeError unless `words` is a list of codes that can be accepted. */
-export function acceptedCodes(words: unknown): readonly AcceptedCode[] {
+/** Throws a TypeError unless `words` is a list. */
+export function acceptedCodes(words: unknown): readonly string[] {
   if (!Array.isArray(words)) throw new TypeError("acceptWarnings: expected a list of codes, such as ['crash']");
-  return words.map((word: unknown) => {
-    const code = parseAcceptedCode(String(word));
-    if (!code.ok) throw new TypeError(`acceptWarnings: ${code.error}`);
-    return code.value;
-  });
+  return words.map(String);
 }

@@ -8,6 +8,7 @@ import { SerialQueue } from '../base/serial-queue.ts';
 import { messageOf } from '../base/thrown.ts';
 import { tryOr } from '../base/try-or.ts';
 import type { FaultController } from '../faults/control/controller.ts';
+import { isSeenGap } from '../faults/links/link-gaps.ts';
 import { checkFaultCommand } from '../faults/planning/check-command.ts';
 import { parseFault } from '../faults/planning/parse.ts';
 import type { Warn } from '../supervisor/commands.ts';
@@ -156,7 +157,10 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     const done = await (command.value.type === 'list' ? execute() : requests.track(execute));
     if (!done.ok) return { ok: false, error: done.error };
     const restarted = 'env' in command.value ? done.value.faults.flatMap(({ targets }) => targets) : [];
-    const qualifiers = qualifiersOf('partial-fault', new Set(await run.unreachedVariables(restarted)));
+    const qualifiers = qualifiersOf(
+      'partial-fault',
+      new Set([...(done.value.gaps ?? []).filter(isSeenGap), ...(await run.unreachedVariables(restarted))]),
+    );
     const note = qualifiers.map(({ text }) => text).join('\n');
     return { ok: true, status: status(), fault: { ...done.value, ...(note !== '' && { note, qualifiers }) } };
   };

@@ -1,5 +1,5 @@
 /** Decides whose disks a run traces, and builds the tracer only if there are any. */
-import { qualifier } from '../base/qualifier.ts';
+import { asHint, qualifier } from '../base/qualifier.ts';
 import { err } from '../base/result.ts';
 import type { Feature } from '../base/system/platform.ts';
 import { DiskTracers, tracingIsOff } from '../faults/disk/tracers.ts';
@@ -31,8 +31,11 @@ export async function openTracers(plan: RunPlan, etcds: Etcds, report: Report): 
   if (!disks && entries.size === 0)
     return { tracers: new DiskTracers({ ...options, program: err(tracingIsOff) }), features: [] };
   const program = await (await import('./c-program.ts')).openCProgram(programsFolder, 'disk-tracer');
-  if (!program.ok) warn(`no tracer (${program.error}): disk faults work only on bundled members`);
-  else if (entries.size === 0) warn('nothing to trace: set `data` of a process in clusterctl.yaml');
+  // With `disks`, no fault is known to need the tracer.
+  const advise = (message: string) => report(asHint(qualifier('no-tracer', `disks: ${message}`)));
+  const warnOfStart = disks && plan.options.isIsolated ? advise : warn;
+  if (!program.ok) warnOfStart(`no tracer (${program.error}): disk faults work only on bundled members`);
+  else if (entries.size === 0) warnOfStart('nothing to trace: set `data` of a process in clusterctl.yaml');
   else report(`disks: tracing the writes and syncs of ${[...entries].join(', ')}`);
   return { tracers: new DiskTracers({ ...options, program }), features: [diskFaults(program)] };
 }

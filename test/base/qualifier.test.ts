@@ -1,31 +1,21 @@
-/** What `stack` accepts, and which warnings end a test. */
+/** Which words accept a warning, and which items end a test. */
 import { expect, it } from 'vitest';
-import {
-  type AcceptedCode,
-  endsTest,
-  parseAcceptedCode,
-  preventsPass,
-  qualifier,
-  qualifierCodes,
-  retiredCodes,
-  rowOf,
-} from '../../src/base/qualifier.ts';
-import { err, ok } from '../../src/base/result.ts';
+import { acceptanceHints, endsTest, preventsPass, qualifier, qualifierCodes } from '../../src/base/qualifier.ts';
 
-const strict = (...acceptWarnings: readonly AcceptedCode[]) => ({ failOnWarnings: true, acceptWarnings });
-const warnings = qualifierCodes.filter((code) => rowOf(code).level === 'warning').map((code) => qualifier(code, 'a'));
-
-it('stack accepts the causes that had this code in 0.10.0 and do no harm, and no other', () => {
-  const accepted = warnings.filter((item) => !preventsPass(item, strict('stack'))).map(({ code }) => code);
-  expect(accepted.join(' ')).toBe(
-    'ignored-file procfile-line env-line ' +
-      'unset-variable ignored-setting missing-program missing-member not-saved no-control no-tracer http-proxy relay-error',
+it.each([
+  ['no-effect', []],
+  ['no-efect', ['did you mean no-effect?']],
+  ...['stack', 'gap-ended-by-heal', 'changes-data', 'outlasted-fault'].map((word) => [word, ['accepts nothing']]),
+] as [string, string[]][])('the accepted word %s gets the hints %j', (word, texts) => {
+  expect(acceptanceHints([word])).toMatchObject(
+    texts.map((text) => ({ level: 'hint', text: expect.stringContaining(text) })),
   );
 });
 
-it('stack is valid, but never advised', () => {
-  expect(parseAcceptedCode('stack')).toEqual(ok('stack'));
-  expect(parseAcceptedCode('stak')).toEqual(err(expect.not.stringContaining('stack')));
+it('a crash prevents a pass unless its own code is accepted', () => {
+  const prevents = (...acceptWarnings: readonly string[]) =>
+    preventsPass(qualifier('crash', 'a'), { failOnWarnings: false, acceptWarnings });
+  expect([prevents(), prevents('stack'), prevents('crash')]).toEqual([true, true, false]);
 });
 
 it('harm ends a test and prevents a pass, whatever is accepted', () => {
@@ -36,8 +26,4 @@ it('harm ends a test and prevents a pass, whatever is accepted', () => {
   );
   for (const item of harmful)
     expect(preventsPass(item, { failOnWarnings: false, acceptWarnings: [item.code, 'stack'] })).toBe(true);
-});
-
-it.each([...retiredCodes, 'changes-data'])('a file that accepts %s stays valid', (code) => {
-  expect(parseAcceptedCode(code)).toEqual(ok(code));
 });

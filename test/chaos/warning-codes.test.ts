@@ -28,30 +28,17 @@ const everywhere = ['scenario', 'search', 'test', 'library'] as const;
 
 const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
   'health-only': everywhere,
-  'ignored-file': everywhere,
   'procfile-line': everywhere,
-  'env-line': everywhere,
-  'unset-variable': everywhere,
-  'ignored-setting': everywhere,
-  'missing-program': everywhere,
   'missing-member': everywhere,
-  'not-saved': everywhere,
   'no-control': everywhere,
   'no-tracer': everywhere,
-  'http-proxy': everywhere,
   'relay-error': everywhere,
-  'no-tap': ['scenario', 'search', 'test', 'library'],
   'out-of-reach': ['search'],
-  'unknown-option': ['library'],
   'dropped-option': ['library'],
-  'background-process': ['scenario', 'search'],
+  'empty-check': ['scenario', 'trial'],
   'bare-share': everywhere,
-  'doubtful-step': ['scenario', 'search'],
-  'empty-check': ['scenario', 'search', 'library'],
   'unmatched-pattern': ['scenario', 'search'],
   'ambiguous-response': ['scenario', 'search'],
-  'silent-process': ['scenario'],
-  'unused-folder': ['scenario', 'search'],
   'partial-fault': everywhere,
   crash: ['test', 'library'],
   'no-effect': ['scenario', 'trial', 'test', 'library'],
@@ -59,7 +46,6 @@ const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
   'missed-overlap': ['scenario', 'trial'],
   'reused-election': ['scenario', 'trial', 'test', 'library'],
   'passed-after-fault': ['scenario', 'trial', 'library'],
-  'outlasted-fault': ['scenario', 'trial', 'library'],
   'no-successor': ['scenario', 'search'],
   'fault-already-over': ['library'],
   'member-returned': ['scenario'],
@@ -110,7 +96,7 @@ it('has a row for each code of a warning', () => {
 });
 
 it.each(warningCodes.flatMap((code) => (table[code] ?? []).map((entry) => [code, entry] as const)))(
-  '%s in a %s is always shown, and prevents a pass only with failOnWarnings',
+  '%s in a %s is always shown, and prevents a pass unless it is accepted',
   (code, entry) => {
     const policies = [
       lenientPolicy,
@@ -118,7 +104,7 @@ it.each(warningCodes.flatMap((code) => (table[code] ?? []).map((entry) => [code,
       { failOnWarnings: true, acceptWarnings: [code] },
     ];
     const results = policies.map((policy) => entryPoints[entry](qualifier(code, 'a doubt'), policy));
-    expect(results.map(([passes]) => passes)).toEqual([true, entry === 'trial', true]);
+    expect(results.map(([passes]) => passes)).toEqual([code !== 'crash', entry === 'trial', true]);
     for (const [, shown] of results) expect(shown).toContain('a doubt');
   },
 );
@@ -144,7 +130,8 @@ const producers: Readonly<Record<string, string>> = {
   'chaos/phases/faults/fault-phase': 'essential-trial',
   'chaos/runner/crashes/crashes': 'removal-panic',
   'chaos/runner/faults/under-fault': 'passed-after-fault outlasted-fault unchecked-cluster',
-  'chaos/runner/lint/lint': 'doubtful-step unmatched-pattern background-process empty-check',
+  'chaos/runner/lint/lint': 'doubtful-step',
+  'e2e/chaos/sweep-reach.slow': 'unmatched-pattern',
   'chaos/runner/steps/overlaps': 'missed-overlap',
   'chaos/runner/test-judge': 'no-effect',
   'chaos/phases/faults/replication': 'no-successor',
@@ -155,7 +142,7 @@ const producers: Readonly<Record<string, string>> = {
   'cli/hints': 'other-command degraded-cluster unused-procfile command-env',
   'cli/repeated-flags': 'repeated-flag',
   'cli/wait': 'health-only',
-  'e2e/chaos/sabotages.slow': 'reused-election silent-process',
+  'e2e/chaos/sabotages.slow': 'reused-election silent-process background-process empty-check',
   'e2e/chaos/waits.slow': 'slow-start unmatched-role',
   'e2e/chaos/without-tap.slow': 'start-repeated',
   'e2e/cli/session.slow': 'dropped-option',
@@ -166,7 +153,7 @@ const producers: Readonly<Record<string, string>> = {
   'e2e/library/warnings.slow': 'crash idle-cut fault-already-over',
   'e2e/run/harm.slow': 'trials-change-data changed-files undeclared-server',
   'e2e/run/sharing.slow': 'unseen-data reaches-development unknown-development',
-  'library/warnings': 'unknown-option no-effect-yet',
+  'library/warnings': 'no-effect-yet',
   'run/container-check': 'taken-over',
   'run/env-rules': 'literal-reference ignored-env-text',
   'run/rereading.slow': 'empty-pipe',

@@ -2,12 +2,13 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Member, startCluster } from 'clusterctl';
+import type { Member } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import { createAuthority } from '../support/certificates.ts';
 import { TestClient } from '../support/client.ts';
 import { scratchFolder } from '../support/clusters.ts';
 import { databaseOf } from '../support/database.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { outcomesWith, unexpectedOutcomes } from '../support/open-calls.ts';
 import { startWritten } from '../support/procfile.ts';

@@ -1,5 +1,5 @@
 /** The v3 client with real etcd: what it has to cope with there, and a check that the bundled member does not just answer what it expects. */
-import { type Cluster, type ClusterOptions, startCluster } from 'clusterctl';
+import type { Cluster, ClusterOptions } from 'clusterctl';
 import { afterEach, describe, expect, it } from 'vitest';
 import { errorText } from '../../src/etcd/client/call-failure.ts';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
@@ -7,6 +7,7 @@ import { ServerStream } from '../../src/etcd/client/server-stream.ts';
 import { Watch } from '../../src/etcd/client/watch.ts';
 import type { MethodPath, RequestOf } from '../../src/etcd/proto/methods.ts';
 import { surviveLeaderLoss } from '../support/client-under-loss.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { realProgram } from '../support/real-etcd.ts';
 
 const realEtcd = realProgram('etcd');

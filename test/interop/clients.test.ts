@@ -2,10 +2,11 @@
  * Other people's etcd clients before three bundled members, and before three real ones as the control: both must look the same to them. The
  * programs are in clients/. Their libraries are installed once, into the cache folder of the user.
  */
-import { type Cluster, startCluster } from 'clusterctl';
+import type { Cluster } from 'clusterctl';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Result } from '../../src/base/result.ts';
 import { type Program, story } from '../support/client-program.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { clientPrograms, install } from './clients/programs.ts';
 import { compareProxies } from './clients/through-proxies.ts';

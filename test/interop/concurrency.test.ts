@@ -1,12 +1,13 @@
 /** Locks and elections: real etcdctl before bundled members, and the services of both side by side. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { dirname, join } from 'node:path';
-import { type Cluster, type ClusterOptions, startCluster } from 'clusterctl';
+import type { Cluster, ClusterOptions } from 'clusterctl';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Result } from '../../src/base/result.ts';
 import { type CallFailure, errorText, statusText } from '../../src/etcd/client/call-failure.ts';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { ServerStream } from '../../src/etcd/client/server-stream.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd } from '../support/member.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';

@@ -1,11 +1,12 @@
 /** A member whose database was altered is detected: by bundled and by real leaders, on bundled and on real members. */
-import { type Cluster, type Member, startCluster } from 'clusterctl';
+import type { Cluster, Member } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import { formatId } from '../../src/server/cluster/ids.ts';
 import { call } from '../support/calls.ts';
 import type { TestClient } from '../support/client.ts';
 import { clientOf, exitCodeOf, memberOf, untilLogged } from '../support/clusters.ts';
 import { corruptDatabase } from '../support/corrupt-database.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
 

@@ -2,12 +2,13 @@
  * Members take over each other's data directories. Real etcd starts on a bundled member's directory and serves the same data. The bundled
  * member starts on those of real 3.6.5, 3.5.23 and 3.4.23. After equal operations, both have written the same pairs into every bucket.
  */
-import { type Member, startCluster } from 'clusterctl';
+import type { Member } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import type { Content } from '../server/storage/backend/backends.ts';
 import { bytes, call, contentsOf, hashOf, membersOf, put, untilStorageVersion } from '../support/calls.ts';
 import { memberOf } from '../support/clusters.ts';
 import { databaseOf, databasePath } from '../support/database.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { freePorts } from '../support/ports.ts';
 import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';

@@ -1,9 +1,10 @@
 /** A cluster's way from 3.6 down to 3.5 and up again, with bundled members and with real 3.5 members that take over their directories. */
-import { type Member, startCluster } from 'clusterctl';
+import type { Member } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { call, untilStorageVersion } from '../support/calls.ts';
 import { memberOf, untilLogged } from '../support/clusters.ts';
 import { databasePath } from '../support/database.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { TestMember } from '../support/member.ts';
 import { realProgram, run } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';

@@ -2,7 +2,6 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { dirname, join } from 'node:path';
-import { startCluster } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nameOf } from '../../src/base/cobra/command.ts';
 import { etcdctl } from '../../src/cli/etcd-tools/etcdctl/commands.ts';
@@ -19,6 +18,7 @@ import {
   type Step,
 } from '../support/ctl-compare.ts';
 import { helpLayout } from '../support/ctl-output.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { type Nobody, nobodyListens } from '../support/nobody.ts';
 import { freePorts } from '../support/ports.ts';

@@ -1,10 +1,10 @@
 /** --force-new-cluster: one survivor of three continues alone, like real etcd on the same directory, and other members can join it. */
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startCluster } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import { type Answer, bytes, call, contentsOf, hashOf, membersOf, put } from '../support/calls.ts';
 import { memberOf, scratchFolder } from '../support/clusters.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, type MemberOptions, TestMember } from '../support/member.ts';
 import { writeProcfile } from '../support/procfile.ts';
 import { realProgram } from '../support/real-etcd.ts';

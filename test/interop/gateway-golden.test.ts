@@ -1,8 +1,9 @@
 /** Replays the recorded requests to the JSON gateway against etcd itself, which proves that the replay is right. */
-import { startCluster } from 'clusterctl';
+
 import { describe, expect, it } from 'vitest';
 import { untilStorageVersion } from '../support/calls.ts';
 import { replayGateway } from '../support/gateway-replay.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { realProgram } from '../support/real-etcd.ts';
 
 const realEtcd = realProgram('etcd');

@@ -2,8 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startCluster } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { resetCases } from '../support/reset-cases.ts';
 

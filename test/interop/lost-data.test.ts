@@ -3,10 +3,10 @@
  * refused, because it asks them only once, before they listen.
  */
 import { rmSync } from 'node:fs';
-import { startCluster } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { call, put } from '../support/calls.ts';
 import { exitCodeOf, memberOf, scratchFolder, untilLogged } from '../support/clusters.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { writeProcfile } from '../support/procfile.ts';
 import { realProgram } from '../support/real-etcd.ts';

@@ -1,8 +1,9 @@
 /** What operators see of maintenance, apart from its answers: log lines with their fields, metrics that change, and error codes. */
 import { join } from 'node:path';
-import { type Member, startCluster } from 'clusterctl';
+import type { Member } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import { untilLogged } from '../support/clusters.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { freePorts } from '../support/ports.ts';
 import { realProgram, run } from '../support/real-etcd.ts';

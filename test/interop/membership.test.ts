@@ -1,9 +1,10 @@
 /** Adds, promotes, moves and removes members with etcdctl, in clusters of bundled and real members of all versions. */
 import { join } from 'node:path';
-import { type Member, startCluster } from 'clusterctl';
+import type { Member } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { membersOf } from '../support/calls.ts';
 import { exitCodeOf, memberOf, scratchFolder, untilLogged } from '../support/clusters.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { freePorts } from '../support/ports.ts';
 import { writeProcfile } from '../support/procfile.ts';

@@ -2,9 +2,10 @@
  * Bundled members and real etcd 3.4.23, 3.5.23 and 3.6.5 in one cluster. Both kinds lead, both kinds are killed, and all end with the same
  * content.
  */
-import { startCluster } from 'clusterctl';
+
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { clientOf, memberOf } from '../support/clusters.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { debianEtcd, realProgram } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
 import { hashesOf, WriteLoad } from '../support/write-load.ts';

@@ -1,8 +1,9 @@
 /** Link faults between a real and a bundled member, whose traffic is divided between two carriers. */
-import { startCluster } from 'clusterctl';
+
 import { describe, expect, it } from 'vitest';
 import { clientOf, memberOf } from '../support/clusters.ts';
 import { grant, renew } from '../support/leases.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { realProgram } from '../support/real-etcd.ts';
 
 const etcd = realProgram('etcd') ?? '';

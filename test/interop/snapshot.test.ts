@@ -1,10 +1,11 @@
 /** Real and bundled members send each other their databases, when a follower needs entries that are no longer in the log. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Cluster, type Member, startCluster } from 'clusterctl';
+import type { Cluster, Member } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import { put } from '../support/calls.ts';
 import { memberOf, untilLogged } from '../support/clusters.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
 import { hashesOf } from '../support/write-load.ts';
 

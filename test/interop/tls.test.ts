@@ -1,10 +1,10 @@
 /** Bundled and real members in one cluster over TLS, and real clients in front of it. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { startCluster } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import { createAuthority, type Issued } from '../support/certificates.ts';
 import { scratchFolder, untilLogged } from '../support/clusters.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { writeProcfile } from '../support/procfile.ts';
 import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';

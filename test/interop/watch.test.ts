@@ -1,8 +1,9 @@
 /** Real etcdctl watches a cluster whose leader is killed, bundled members and real ones alike. */
 import { spawn } from 'node:child_process';
-import { type Cluster, startCluster } from 'clusterctl';
+import type { Cluster } from 'clusterctl';
 import { afterEach, describe, expect, it } from 'vitest';
 import { TestClient } from '../support/client.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { realProgram } from '../support/real-etcd.ts';
 
 const etcdctl = realProgram('etcdctl');

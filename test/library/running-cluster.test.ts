@@ -139,13 +139,13 @@ describe('a warning', () => {
     check: () => cluster.check(typo),
   };
 
-  it.each(Object.entries(calls))('names an unknown option of %s()', async (method, call) => {
-    expect(await warningsOf(call)).toEqual([expect.stringContaining(`${method}() ignores the unknown option typo`)]);
+  it.each(Object.entries(calls))('is not enough for an unknown option of %s()', async (method, call) => {
+    await expect(call()).rejects.toThrow(`${method}() has no option typo`);
   });
 
-  it('reports a load whose rates are all 0', async () => {
+  it('is not enough for a load whose rates are all 0', async () => {
     expect(await warningsOf(() => cluster.load({ puts: 0, gets: 1 }))).toEqual([]);
-    expect(await warningsOf(() => cluster.load({ puts: 0 }))).toEqual([expect.stringContaining('sends no requests')]);
+    await expect(cluster.load({ puts: 0 })).rejects.toThrow('sends no requests');
   });
 
   it('reports at the heal a partition that has had no effect', async () => {

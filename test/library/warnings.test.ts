@@ -1,20 +1,23 @@
-import { afterEach, expect, it, vi } from 'vitest';
-import { lenientPolicy, type Qualifier, qualifier } from '../../src/base/qualifier.ts';
+import { expect, it } from 'vitest';
+import { defaultPolicy, lenientPolicy, type Qualifier, qualifier } from '../../src/base/qualifier.ts';
 import { startCluster } from '../../src/library/start-cluster.ts';
 import { Warnings } from '../../src/library/warnings.ts';
 import type { FaultFacts } from '../../src/supervisor/observe/model.ts';
 
-afterEach(() => vi.restoreAllMocks());
+it('startCluster() refuses an unknown option', async () => {
+  const options = { members: 0, failOnWarning: true }; // no cluster has that size, so nothing starts
+  await expect(startCluster(options)).rejects.toThrow(
+    new TypeError('startCluster() has no option failOnWarning: did you mean failOnWarnings?'),
+  );
+});
 
-it('startCluster() warns once of each unknown option', async () => {
-  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  const options = { members: 0, member: 5, colour: true }; // no cluster has that size, so nothing starts
-  for (const _ of [1, 2]) await expect(startCluster(options)).rejects.toThrow('members: expected');
-  expect(warned.mock.calls.map(([message]) => message)).toEqual([
-    'startCluster() ignores the unknown option member: did you mean members?',
-    expect.stringContaining('unknown option colour: the options are members, procfile,'),
-  ]);
-  expect(warned).toHaveBeenCalledWith(expect.any(String), 'ClusterctlWarning', 'unknown-option');
+it('a crash has an error code of its own, and traffic that a fault only may miss is no error', () => {
+  const warnings = new Warnings(defaultPolicy, () => {});
+  const faults = [{ targets: ['db'] } as unknown as FaultFacts];
+  warnings.ofReply({ text: '', faults, gaps: ['connections to the unix socket of db are not hit'] }, [{ name: 'db' }]);
+  expect(warnings.takeError()).toBeNull();
+  warnings.add([qualifier('no-effect', 'a'), qualifier('crash', 'b')]);
+  expect(warnings.takeError()?.code).toBe('crashed');
 });
 
 it('a fault on a service that has shown no effect yet gets a hint', () => {

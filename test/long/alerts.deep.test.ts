@@ -1,8 +1,9 @@
 /** What the usual alerts of etcd read from /metrics is the same on bundled and real members, through the same troubles. */
-import { type Member, startCluster } from 'clusterctl';
+import type { Member } from 'clusterctl';
 import { expect, it } from 'vitest';
 import { call } from '../support/calls.ts';
 import { clientOf } from '../support/clusters.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
 

@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
@@ -18,6 +17,7 @@ import {
   saveSnapshot,
   secretValue,
 } from '../support/exported-project.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { freePorts } from '../support/ports.ts';
 import { programOnPath } from '../support/real-etcd.ts';
 

@@ -1,8 +1,9 @@
 /** A cluster's way from 3.6 to 3.7 and back while clients write, and RangeStream for etcd's own client. */
-import { type Cluster, type RestartOptions, startCluster } from 'clusterctl';
+import type { Cluster, RestartOptions } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { call } from '../support/calls.ts';
 import { memberOf } from '../support/clusters.ts';
+import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { freePorts } from '../support/ports.ts';
 import { realProgram, run } from '../support/real-etcd.ts';

@@ -100,12 +100,8 @@ it('verdicts.md ends with the level, meaning and remedy of each code', () => {
   const heading = '\n## Codes\n';
   const [prose = ''] = readFileSync(file, 'utf8').split(heading);
   const rows = qualifierCodes.map((code) => {
-    const { level, meaning, remedy, isHarmful, isOfStack, isWarningOutsideTests } = rowOf(code);
-    const marks = [
-      isHarmful && 'harmful',
-      isOfStack && 'in `stack`',
-      isWarningOutsideTests && 'outside tests a warning',
-    ];
+    const { level, meaning, remedy, isHarmful, isWarningOutsideTests } = rowOf(code);
+    const marks = [isHarmful && 'harmful', isWarningOutsideTests && 'outside tests a warning'];
     return `| \`${code}\` | ${[level, ...marks.filter(Boolean)].join(', ')} | ${meaning} | ${remedy} |`;
   });
   const table = ['| code | level | meaning | remedy |', '|---|---|---|---|', ...rows].join('\n');

@@ -19,7 +19,7 @@ function readCase(name: string, rules: EnvRules) {
 describe("an env file by goreman's rules", () => {
   it('gives the values that goreman gives', () => {
     expect(readCase('08b-env', 'goreman')).toEqual({
-      problems: [expect.stringContaining('.env:16:1: warning: $HOME has no value')],
+      problems: [expect.stringContaining('.env:16:1: hint: $HOME has no value')],
       values: {
         A: 'plain value with spaces',
         B: 'double quoted\nnewline',

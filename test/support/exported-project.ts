@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { startCluster } from './lenient-cluster.ts';
 
 const program = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));
 

@@ -5,7 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { type Cluster, type ClusterOptions, startCluster } from 'clusterctl';
+import type { Cluster, ClusterOptions } from 'clusterctl';
 import type { AdminStatus } from '../../src/etcd/admin-protocol.ts';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
 import { socketPath } from '../../src/supervisor/control/path.ts';
@@ -13,6 +13,7 @@ import type { ControlCommand, ControlReply, FaultReply, RunStatus } from '../../
 import { askMember } from '../../src/supervisor/etcd/admin-client.ts';
 import { historyFile } from '../../src/supervisor/history/files.ts';
 import type { FaultFacts } from '../../src/supervisor/observe/model.ts';
+import { startCluster } from './lenient-cluster.ts';
 import { type Run, run as runProgram } from './real-etcd.ts';
 import { until } from './until.ts';
 

@@ -2,9 +2,10 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Cluster, startCluster } from 'clusterctl';
+import type { Cluster } from 'clusterctl';
 import { expect } from 'vitest';
 import { clientOf, memberOf, scratchFolder } from './clusters.ts';
+import { startCluster } from './lenient-cluster.ts';
 
 /** Makes a host load host-probe.cjs. */
 export const probeOptions = `--expose-gc --require=${fileURLToPath(new URL('host-probe.cjs', import.meta.url))}`;

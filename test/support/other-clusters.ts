@@ -53,7 +53,7 @@ export async function endsAsDocumented({ name, needs, cause, mend, asLinearizabl
     writeFileSync(file, readFileSync(file, 'utf8').replace(`# ${mend[1]}`, mend[1]));
   }
   const { stdout, stderr, exitCode } =
-    await clusterctl`package/bin/clusterctl chaos run ${name}/${name}.yaml --fail-on-warnings --json --report evidence`;
+    await clusterctl`package/bin/clusterctl chaos run ${name}/${name}.yaml --json --report evidence`;
   const results: readonly ScenarioResult[] = stdout === '' ? [] : JSON.parse(stdout).scenarios;
   const causes = results.flatMap(causesOf).map((cause) => `${cause.name}: ${cause.detail}`);
   expect({ exitCode, causes }, `${stderr}\nthe evidence is in ${cwd}`).toEqual(

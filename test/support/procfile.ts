@@ -2,8 +2,9 @@
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { type Cluster, startCluster } from 'clusterctl';
+import type { Cluster } from 'clusterctl';
 import { shellWord } from '../../src/base/shell-word.ts';
+import { startCluster } from './lenient-cluster.ts';
 import { freePorts } from './ports.ts';
 
 export interface ProcfileOptions {

@@ -1,8 +1,9 @@
 /** What `cluster.reset()` promises, whichever etcd runs. */
-import { type Cluster, type ClusterOptions, startCluster } from 'clusterctl';
+import type { Cluster, ClusterOptions } from 'clusterctl';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { Outcome, TestClient } from './client.ts';
 import { clientOf, clusterctlIn, memberOf, statusOf } from './clusters.ts';
+import { startCluster } from './lenient-cluster.ts';
 import { TestWatch } from './watch.ts';
 
 const allKeys = { key: Buffer.of(0), range_end: Buffer.of(0) };

@@ -62,7 +62,7 @@ class Cluster:
     """A new cluster, by default of three members. The cluster ends with `close()`, its `with` block, or this process.
 
     A time is a number of seconds, a timedelta, or a string such as "500ms". Whatever fails raises ClusterError.
-    With `fail_on_warnings`, so does the next `reset()` or `close()` after a warning.
+    So does the next `reset()` or `close()` after a warning, unless `fail_on_warnings` is false.
     """
 
     endpoints: list[str]
@@ -88,7 +88,7 @@ class Cluster:
         env: Mapping[str, str] | None = None,
         state_dir: str | PathLike[str] | None = None,
         ready_within: float | str | timedelta | None = None,
-        fail_on_warnings: bool = False,
+        fail_on_warnings: bool = True,
         accept_warnings: Sequence[str] | None = None,
     ) -> None:
         """Returns when the cluster has a leader."""

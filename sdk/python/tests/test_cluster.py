@@ -83,12 +83,12 @@ def test_dropped_options_are_named(pytester: pytest.Pytester) -> None:
         import pytest
         pytestmark = pytest.mark.etcd_cluster(members=3, tls=True)
 
-        @pytest.mark.etcd_cluster(members=1)
+        @pytest.mark.etcd_cluster(members=1, fail_on_warnings=False)
         @pytest.mark.parametrize("etcd_cluster", [5], indirect=True)
         def test_lenient(etcd_cluster):
             assert etcd_cluster.tls is None
 
-        @pytest.mark.etcd_cluster(members=1, tls=False, fail_on_warnings=True)
+        @pytest.mark.etcd_cluster(members=1, tls=False)
         @pytest.mark.parametrize("case", [pytest.param(0, marks=pytest.mark.etcd_cluster(members=5))])
         def test_strict(etcd_cluster, case):
             pass
@@ -134,7 +134,7 @@ def test_timedelta_is_a_time_but_no_flag() -> None:
         Cluster(flags=flags)
 
 
-def test_warning_fails_only_with_the_setting_and_hides_no_error(pytester: pytest.Pytester) -> None:
+def test_warning_fails_by_default_and_hides_no_error(pytester: pytest.Pytester) -> None:
     pytester.makepyfile("""
         import pytest
         from clusterctl import Cluster
@@ -143,16 +143,16 @@ def test_warning_fails_only_with_the_setting_and_hides_no_error(pytester: pytest
             with cluster.during("restart etcd1"):
                 pass
 
-        @pytest.mark.etcd_cluster(members=1)
+        @pytest.mark.etcd_cluster(members=1, fail_on_warnings=False)
         def test_lenient(etcd_cluster):
             miss(etcd_cluster)
 
-        @pytest.mark.etcd_cluster(members=1, fail_on_warnings=True)
+        @pytest.mark.etcd_cluster(members=1)
         def test_strict(etcd_cluster):
             miss(etcd_cluster)
 
         def test_own_error():
-            with pytest.raises(KeyError), Cluster(members=1, fail_on_warnings=True) as cluster:
+            with pytest.raises(KeyError), Cluster(members=1) as cluster:
                 miss(cluster)
                 raise KeyError
     """)
@@ -172,7 +172,7 @@ def test_missing_or_other_program(monkeypatch: pytest.MonkeyPatch, program: str,
 def test_summary_has_the_warnings_that_a_test_captures(pytester: pytest.Pytester, flags: list[str]) -> None:
     pytester.makepyfile("""
         import pytest
-        pytestmark = pytest.mark.etcd_cluster(members=1)
+        pytestmark = pytest.mark.etcd_cluster(members=1, fail_on_warnings=False)
 
         def test_output(etcd_cluster, capsys):
             etcd_cluster.call("warn", code="dropped-option", text="first")

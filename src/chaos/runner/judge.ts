@@ -62,7 +62,7 @@ function checkOf(code: QualifierCode, items: readonly Qualifier[]): CheckResult 
   const report =
     rowOf(code).level === 'blocker'
       ? inconclusive('blocker', texts)
-      : inconclusive('warning', `${texts}; failOnWarnings is set: remove the cause, or add ${code} to acceptWarnings`);
+      : inconclusive('warning', `${texts}; remove the cause, or add ${code} to acceptWarnings`);
   return judge({ ...report, subject: code });
 }
 

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import type { Clock } from '../../base/ports.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import { asHint, qualifier, rowOf } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { EtcdUse } from '../../faults/model/etcd-use.ts';
 import { meshOf, namesOf } from '../../faults/model/link-resolver.ts';
@@ -189,9 +189,12 @@ class ScenarioRun {
       scenario: request.scenario,
       failsFast: request.failsFast ?? false,
       calls: run.calls,
-      qualify(code, text, line) {
+      qualify(code, text, line, level) {
         const place = line === undefined ? null : line === 0 ? request.file : `${request.file}:${line}`;
-        request.report(qualifier(code, text, place));
+        const item = qualifier(code, text, place);
+        // A search has chosen the timing of its steps on purpose.
+        const isHint = level === 'hint' || (request.scenario.isFromSearch && rowOf(code).isOfSteps);
+        request.report(isHint ? asHint(item) : item);
       },
     });
     this.#load = new ScenarioLoad(request, this.#context);

@@ -127,7 +127,9 @@ export class TestJudge {
   #judgeSuccess({ check, members, clusters }: Succeeded, span: Span): readonly Qualifier[] {
     const whole = this.#run.observer.observation();
     const now = clusters == null ? whole : withClusters(whole, clusters);
-    const late = lateSuccess({ check, members, ...span }, this.#faults.timeline.records, now);
+    const late = lateSuccess({ check, members, ...span }, this.#faults.timeline.records, now, () =>
+      topologyOf(this.#run),
+    );
     // What a test has done between two waits is not observed, so every second wait counts.
     const isReused = check === 'wait new-leader' && this.#elections.isReused(now, span);
     const reused = qualifier(
@@ -168,11 +170,8 @@ export class TestJudge {
   async #judgeCrashes(awaitsRestarts: boolean, onWait: TestEnd['onWait']): Promise<readonly Qualifier[]> {
     const faults = () => this.#faults.periods;
     const options = { clock: this.#clock, signal: this.#closed.signal, faults, awaitsRestarts, onWait };
-    const texts = await crashesOfTest(this.#crashes, options);
-    return qualifiersOf(
-      'crash',
-      texts.map((text) => `${text} (${this.#crashAdvice})`),
-    );
+    const crashes = await crashesOfTest(this.#crashes, options);
+    return crashes.map((item) => ({ ...item, text: `${item.text} (${this.#crashAdvice})` }));
   }
 
   #judgeLoad(startMs: number): readonly Qualifier[] {

@@ -4,7 +4,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import type { Check } from '../../supervisor/ready/check.ts';
 import { type RawCheck, toChecks, toTiming } from '../../supervisor/ready/check-schema.ts';
-import type { LintWarning, Probe, ProbeLimits } from './scenario.ts';
+import type { Probe, ProbeLimits } from './scenario.ts';
 import type { RawProbe } from './schema.ts';
 import { limitMs, timingMinMs } from './value-schemas.ts';
 
@@ -46,12 +46,11 @@ export function* probeComplaints(name: string, raw: RawProbe): Generator<Complai
     yield about('timeout', 'timeout must be longer than latency, or no answer could be too slow');
 }
 
-/** Warns of `never: /panic/`. The slashes cannot be stripped, because `/admin/` may mean a path. */
-export function* slashWarnings(probes: readonly Probe[]): Generator<LintWarning> {
+/** Refuses `never: /panic/`. The slashes cannot be stripped, because `/admin/` may mean a path. */
+export function* slashComplaints(probes: readonly Probe[]): Generator<Complaint> {
   for (const probe of probes) {
     if (probe.type !== 'log' || !probe.isInSlashes) continue;
     yield {
-      code: 'empty-check',
       path: ['probes', probe.name, 'never'],
       target: 'value',
       message: 'never: the slashes are part of the pattern, so it matches only lines that contain them',

@@ -68,7 +68,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     ...(data.fileCalls && { listsFileCalls: true }),
     ...(data.askDeposed === false && { asksDeposed: false }),
     ...(data.electionTimeout !== undefined && { electionTimeoutMs: durationMs(data.electionTimeout) }),
-    policy: { failOnWarnings: data.failOnWarnings ?? false, acceptWarnings: data.acceptWarnings ?? [] },
+    policy: { failOnWarnings: data.failOnWarnings ?? true, acceptWarnings: data.acceptWarnings ?? [] },
     explore: exploreOf(data.explore ?? {}),
     cluster: clusterOf(data.cluster ?? {}),
     app: appOf(data),

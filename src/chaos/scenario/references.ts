@@ -183,6 +183,11 @@ function* stepComplaints({ action, expect, path }: Step, run: Scope): Generator<
   yield* expectComplaints(expect, [...path, 'expect'], run);
 }
 
+/** Refuses the checks that can find nothing, and the patterns of `explore.only` that can select nothing. */
+export function emptinessComplaints(scenario: Scenario, scope: Scope): readonly Complaint[] {
+  return [...emptyChecks(scenario), ...patternComplaints(scenario, scope, 'only')];
+}
+
 /** Returns the faults that work only if a command or a process does something that the scenario does not show. */
 export function referenceWarnings(scenario: Scenario, scope: Scope): readonly LintWarning[] {
   const [earlier, later] = splitAtInventoryChange(scenario);
@@ -194,8 +199,7 @@ export function referenceWarnings(scenario: Scenario, scope: Scope): readonly Li
       hint,
     })),
     ...coded('doubtful-step', resumeWarnings(scenario)),
-    ...coded('empty-check', emptyCheckWarnings(scenario)),
-    ...coded('unmatched-pattern', patternWarnings(scenario, scope)),
+    ...coded('ignored-setting', patternComplaints(scenario, scope, 'except')),
   ];
 }
 
@@ -203,7 +207,7 @@ function coded(code: LintWarning['code'], complaints: Iterable<Complaint>): read
   return [...complaints].map((complaint) => ({ ...complaint, code }));
 }
 
-function* emptyCheckWarnings(scenario: Scenario): Generator<Complaint> {
+function* emptyChecks(scenario: Scenario): Generator<Complaint> {
   const owners = [...allSteps([...scenario.setup, ...scenario.steps]), { path: [], expect: scenario.expect }];
   for (const { path, expect } of owners) {
     if (expect.emptyKey === undefined) continue;
@@ -218,7 +222,11 @@ function* emptyCheckWarnings(scenario: Scenario): Generator<Complaint> {
 }
 
 /** Finds misspelled words in `only` and `except`. The search checks whole patterns once it has seen the links. */
-function* patternWarnings({ explore }: Scenario, { participants }: Scope): Generator<Complaint> {
+function* patternComplaints(
+  { explore }: Scenario,
+  { participants }: Scope,
+  key: 'only' | 'except',
+): Generator<Complaint> {
   const names = [...new Set(participants.flatMap(selectorsOf))];
   const samples = faultKinds.flatMap((kind) => [...(kind.samples ?? []), ...(kind.dataSamples ?? [])]);
   const known = [
@@ -233,16 +241,15 @@ function* patternWarnings({ explore }: Scenario, { participants }: Scope): Gener
     ...sequenceNames,
     ...samples.flatMap(([, text]) => text.split(' ')),
   ];
-  for (const key of ['only', 'except'] as const)
-    for (const [index, pattern] of explore[key].entries()) {
-      const words = pattern.split(/\s+/);
-      const unknown = words.find((word) => /^[a-z][\w-]*$/i.test(word) && !known.includes(word));
-      // The label of a call and the name of a file can have any word.
-      if (unknown === undefined || words.some((word) => /^(?:call|race|--(?:before|file|during|keep))$/.test(word)))
-        continue;
-      const message = `explore.${key}: ${unknown} is not a fault or a process`;
-      yield { path: ['explore', key, index], target: 'value', message, hint: `there are ${names.join(', ')}` };
-    }
+  for (const [index, pattern] of explore[key].entries()) {
+    const words = pattern.split(/\s+/);
+    const unknown = words.find((word) => /^[a-z][\w-]*$/i.test(word) && !known.includes(word));
+    // The label of a call and the name of a file can have any word.
+    if (unknown === undefined || words.some((word) => /^(?:call|race|--(?:before|file|during|keep))$/.test(word)))
+      continue;
+    const message = `explore.${key}: ${unknown} is not a fault or a process`;
+    yield { path: ['explore', key, index], target: 'value', message, hint: `there are ${names.join(', ')}` };
+  }
 }
 
 /** Splits the steps before the first `scale` or `reload`, after which the run may have other processes. */

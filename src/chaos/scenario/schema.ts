@@ -1,7 +1,6 @@
 /** The schema of scenarios. Messages say what is expected, and editors show the descriptions. */
 
 import * as z from 'zod';
-import { parseAcceptedCode, qualifierCodes, retiredCodes } from '../../base/qualifier.ts';
 import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { delayMaxMs } from '../../faults/model/words.ts';
@@ -522,16 +521,6 @@ const exploreSchema = z
   )
   .partial();
 
-const acceptedCodeSchema = z.enum(
-  [...qualifierCodes, ...retiredCodes, 'stack' as const].filter((code) => parseAcceptedCode(code).ok),
-  {
-    error: ({ input }) => {
-      const parsed = parseAcceptedCode(String(input));
-      return parsed.ok ? undefined : parsed.error;
-    },
-  },
-);
-
 export const scenarioSchema = z
   .strictObject(
     {
@@ -582,11 +571,13 @@ export const scenarioSchema = z
       failOnWarnings: z
         .boolean({ error: flagError })
         .optional()
-        .describe('A run or a search that would pass with a warning is inconclusive'),
+        .describe('With false, a run or a search passes despite its warnings (default true)'),
       acceptWarnings: z
-        .array(acceptedCodeSchema, { error: 'expected a list of warning codes, such as [run-outlasts-fault]' })
+        .array(z.string({ error: 'expected the code of a warning, such as no-effect' }), {
+          error: 'expected a list of warning codes, such as [no-effect]',
+        })
         .optional()
-        .describe('The codes of the warnings that failOnWarnings lets pass. They stay in the report'),
+        .describe('The codes of the warnings that do not prevent a pass. They stay in the report'),
       explore: exploreSchema.optional().describe('What chaos explore tries'),
       cluster: clusterSchema.optional().describe('What to start (default: three members)'),
       setup: stepList().optional().describe('Steps that run when the etcds are ready, before any other process starts'),

@@ -7,7 +7,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { allStatements, parseShell, type ShellCommand, type Statement } from '../../base/shell-syntax.ts';
 import { checksIn, leavesOf } from './references.ts';
-import type { LintWarning, Scenario } from './scenario.ts';
+import type { Scenario } from './scenario.ts';
 
 export const backgroundAdvice =
   'use parallel to run it beside other steps, or end the script with wait $!, or with kill $!; wait';
@@ -17,7 +17,7 @@ export function scriptComplaints(scenario: Scenario): readonly Complaint[] {
   const ofErrexit = [...scriptsIn(scenario)].flatMap(({ script, path }) =>
     errexitMistakes(parseShell(script)).map((mistake): Complaint => ({ ...mistake, path, target: 'key' })),
   );
-  return [...secondCommands(scenario), ...ofErrexit];
+  return [...secondCommands(scenario), ...ofErrexit, ...abandonedCommands(scenario)];
 }
 
 /** Appends to the text of a failure that the script may have stopped before its last command. */
@@ -65,25 +65,24 @@ function refusedStatement(etcdctlArguments: string): Statement | undefined {
   return first?.isBackground || first?.commands[1]?.operator === '|' ? undefined : second;
 }
 
-/** Warns of abandoned background commands. */
-export function* scriptWarnings(scenario: Scenario): Generator<LintWarning> {
+function* abandonedCommands(scenario: Scenario): Generator<Complaint> {
   for (const { script, path } of scriptsIn(scenario)) {
     const abandoned = firstAbandoned(parseShell(script));
     if (abandoned !== undefined) {
       const message = `the background command in line ${abandoned.line} of this script is terminated when the script ends`;
-      yield { code: 'background-process', path, target: 'key', message, hint: backgroundAdvice };
+      yield { path, target: 'key', message, hint: backgroundAdvice };
     }
   }
 }
 
 /**
- * Whether the text accounts for processes that outlive the script: lint has warned of them, or the script signals its
- * background commands, which may still be shutting down.
+ * Whether the text accounts for processes that outlive the script: the script signals its background
+ * commands, which may still be shutting down.
  */
 export function explainsLeftovers(script: string): boolean {
   const statements = parseShell(script);
   const hasBackground = allStatements(statements).some(({ isBackground }) => isBackground);
-  return firstAbandoned(statements) !== undefined || (hasBackground && commandsIn(statements).some(sendsSignal));
+  return hasBackground && commandsIn(statements).some(sendsSignal);
 }
 
 /** Yields the scripts whose exit code is part of the verdict. */

@@ -192,8 +192,6 @@ export function scenarioText(
   if (!isQuiet && awaitEtcd !== undefined && !document.has('awaitEtcd'))
     document.set('awaitEtcd', document.createNode(writtenAwaitEtcd(awaitEtcd), { flow: true }));
   for (const key of ['name', 'explore', 'steps', 'passwordsFrom', 'rounds']) document.delete(key);
-  // The search judges the warnings of all trials together.
-  document.delete('failOnWarnings');
   const { notData } = scenario.explore;
   if (notData.length > 0) document.setIn(['explore', 'notData'], document.createNode(notData, { flow: true }));
   if (hasRaces) document.setIn(['explore', 'races'], 'true');

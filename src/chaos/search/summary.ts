@@ -90,7 +90,7 @@ function preventingTexts({ qualifiers, policy }: Progress): readonly string[] {
   const blockers = preventing.filter(({ level }) => level === 'blocker').map(({ text }) => text);
   const codes = [...new Set(preventing.filter(({ level }) => level === 'warning').map(({ code }) => code))];
   if (codes.length === 0) return blockers;
-  return [...blockers, `failOnWarnings is set: remove the cause of ${codes.join(', ')}, or use acceptWarnings`];
+  return [...blockers, `a warning prevents a pass: remove the cause of ${codes.join(', ')}, or use acceptWarnings`];
 }
 
 function essentialTexts({ unreached, unfinished, futile }: OpenWork, { ofEssentials }: TimeAdvice): readonly string[] {

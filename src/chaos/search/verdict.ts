@@ -5,7 +5,7 @@
  *   passed         there is no finding, and no qualifier prevents a pass
  *   inconclusive   anything else, such as an outage that there was no time to repeat
  *
- * A qualifier is a blocker, which always prevents a pass, a warning, which prevents a pass only with `failOnWarnings`, or a
+ * A qualifier is a blocker, which always prevents a pass, a warning, which prevents a pass unless it is accepted, or a
  * hint. An essential is a fault that the search must have tried, such as the loss of a dependency.
  *
  * A note is not a finding. The trials bear on the outcome only through their findings and their `OpenWork`, of which each

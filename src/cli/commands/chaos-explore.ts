@@ -58,7 +58,7 @@ import { remoteFlags } from '../remote-flags.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
 import { tableLines } from '../table.ts';
-import { policyOf, warningFlags } from '../warning-flags.ts';
+import { policyOf, showAcceptanceHints, warningFlags } from '../warning-flags.ts';
 import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-run.ts';
 
 export const forDefaultMs = 10 * 60_000;
@@ -147,7 +147,7 @@ Exit codes: 0 passed, 1 failed, 2 invalid input, 3 inconclusive.`,
     // Errors are reported at their positions in the user's original file.
     const scenario = { ...subject.value.scenario, explore, problemsOf: given.value.scenario.problemsOf };
     return search(
-      withHints({ ...subject.value, scenario }, [...hints, ...ofInput]),
+      withHints({ ...subject.value, scenario }, [...hints, ...showAcceptanceHints(flags), ...ofInput]),
       redactorOf(given.value, plan),
       plan,
       folder.value,

@@ -20,8 +20,6 @@ import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 const defaultExample = 'leader-loss';
 /** The examples name the schema by this path. */
 const schemaFile = 'chaos.schema.json';
-/** Ends each scenario that is written. */
-const strictLine = 'failOnWarnings: true # a pass with a warning is inconclusive\n';
 
 export const command = defineCommand({
   summary: 'Write an example of a scenario to start from',
@@ -56,7 +54,7 @@ export const command = defineCommand({
         const text = hasActions
           ? actionsText(file, flags)
           : readOwnFile(join(examplesFolder, `${name}.yaml`)).toString();
-        writeFileSync(file, text + strictLine, { flag: 'wx' });
+        writeFileSync(file, text, { flag: 'wx' });
       }
       const search = join(path, 'explore.yaml');
       const schema = join(dirname(file), schemaFile);
@@ -96,8 +94,7 @@ function copyApplication(name: string, folder: string): string {
   mkdirSync(folder);
   for (const file of files) {
     const text = readOwnFile(join(source, file)).toString();
-    const ending = file === scenario || file === 'explore.yaml' ? strictLine : '';
-    writeFileSync(join(folder, file), text.replace(`$schema=../${schemaFile}`, `$schema=./${schemaFile}`) + ending);
+    writeFileSync(join(folder, file), text.replace(`$schema=../${schemaFile}`, `$schema=./${schemaFile}`));
   }
   return join(folder, scenario);
 }

@@ -21,7 +21,7 @@ import { clusterFlags, readScenarios, withHints } from '../read-scenarios.ts';
 import { type Played, play } from '../scenario-play.ts';
 import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
-import { policyOf, warningFlags } from '../warning-flags.ts';
+import { policyOf, showAcceptanceHints, warningFlags } from '../warning-flags.ts';
 
 export const exitCodes: Readonly<Record<Outcome, number>> = {
   passed: exitCode.ok,
@@ -65,7 +65,7 @@ in what was recorded until then.`,
   isTest: true,
   // Whatever a program of the user has left open must not keep this process alive.
   async run({ words, flags, hints }) {
-    const code = await runScenarios(words, flags, hints);
+    const code = await runScenarios(words, flags, [...hints, ...showAcceptanceHints(flags)]);
     // A large result does not fit into the buffer of a pipe.
     if (process.stdout.writableLength > 0) await new Promise((resolve) => process.stdout.write('', resolve));
     return process.exit(code);

@@ -1,6 +1,6 @@
 /** `clusterctl test -- CMD…` starts everything, runs a command when everything is ready, and stops everything. */
 
-import { lenientPolicy, mergedPolicy } from '../../base/qualifier.ts';
+import { acceptanceHints, defaultPolicy, mergedPolicy } from '../../base/qualifier.ts';
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isolatedRun } from '../../run/isolated.ts';
@@ -65,7 +65,8 @@ async function test({ words, flags, typed, settings }: Invocation<typeof ownFlag
     import('../foreground.ts'),
     import('../test-task.ts'),
   ]);
-  const warnings = new TestWarnings(mergedPolicy(lenientPolicy, policyOf(flags)));
+  const warnings = new TestWarnings(mergedPolicy(defaultPolicy, policyOf(flags)));
+  for (const hint of acceptanceHints(flags['accept-warnings'])) warnings.report(hint);
   for (const hint of await unusedProcfileHints(options, settings)) warnings.report(hint);
   for (const hint of commandEnvHints(typed.has('env') ? options.envFiles : null, words, options.control.socket))
     warnings.report(hint);

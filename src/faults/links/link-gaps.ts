@@ -21,6 +21,13 @@ interface End {
   readonly launchers: readonly LauncherFacts[];
 }
 
+const stillReaches = 'still reaches';
+
+/** Whether a clause of `gapsOf` is about a connection that was seen. The other clauses say what a fault may miss. */
+export function isSeenGap(clause: string): boolean {
+  return clause.includes(` ${stillReaches} `);
+}
+
 /** Returns a clause for each gap. Skips stopped processes, and members, which use only TCP. Takes milliseconds. */
 export function gapsOf(
   rules: readonly LinkRule[],
@@ -82,7 +89,7 @@ function unixGaps(server: End, rules: readonly LinkRule[], ends: readonly End[])
     const path = others.includes(name)
       ? launchers.flatMap(({ unixPaths }) => unixPaths).find((used) => paths.has(used))
       : undefined;
-    return path === undefined ? [] : `${name} still reaches ${server.name} at the unix socket ${plainText(path)}`;
+    return path === undefined ? [] : `${name} ${stillReaches} ${server.name} at the unix socket ${plainText(path)}`;
   });
 }
 
@@ -94,7 +101,7 @@ function serviceGaps(service: Service, ends: readonly End[]): string[] {
   const missed = used.length === 0 ? undefined : used.find(isSocketOf(service));
   if (missed !== undefined)
     return [
-      `${missed.caller} still reaches ${name} at the unix socket ${plainText(missed.path)}: ${tcpAdvice(service)}`,
+      `${missed.caller} ${stillReaches} ${name} at the unix socket ${plainText(missed.path)}: ${tcpAdvice(service)}`,
     ];
   return sockets.length === 0 ? [] : [`connections to the unix socket of ${name} are not hit: ${tcpAdvice(service)}`];
 }

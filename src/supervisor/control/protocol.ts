@@ -144,7 +144,7 @@ export interface FaultReply {
   readonly election?: string;
   /** Why the injected fault has shown no effect, if the reason is known. */
   readonly hint?: string;
-  /** Warnings, one on each line: that `--env` cannot reach its process. */
+  /** Warnings, one on each line: that traffic bypasses the fault, or that `--env` cannot reach its process. */
   readonly note?: string;
   /** The lines of `note`, each with its code and level. */
   readonly qualifiers?: readonly Qualifier[];

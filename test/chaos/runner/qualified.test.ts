@@ -54,10 +54,7 @@ it('reports show an accepted warning with its code', () => {
   expect(summaryMarkdown(result, null)).toContain('**Warning:** s.yaml:3: nothing was hit \\[no-effect, accepted\\]');
 });
 
-it.each([
-  ['no-efect', 'unknown warning code no-efect: did you mean no-effect?'],
-  ['not-covered', 'not-covered is a blocker, which cannot be accepted'],
-])('a scenario cannot accept %s', (code, message) => {
-  const parsed = parseScenario('s.yaml', `acceptWarnings: [${code}]\nsteps: [{ wait: 1s }]`);
-  expect(parsed).toMatchObject({ ok: false, error: [{ line: 1, message: expect.stringContaining(message) }] });
+it('a stored scenario may accept any word, and fails on warnings by default', () => {
+  const parsed = parseScenario('s.yaml', 'acceptWarnings: [stack, gap-ended-by-heal]\nsteps: [{ wait: 1s }]');
+  expect(parsed).toMatchObject({ ok: true, value: { policy: { failOnWarnings: true } } });
 });

@@ -70,7 +70,10 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'file.setup': test(real, 'a failed etcdctl in the setup fails the run, and skips the steps'),
   'file.run': test('e2e/chaos/verdicts.slow', 'has time to crash after the last heal'),
   'file.load': test('chaos/runner/loads/history-coverage', 'finds what is missing if a load %s'),
-  'file.awaitCalls': test(real, 'steps that pass without their cause get a warning in the run and its reports'),
+  'file.awaitCalls': test(
+    real,
+    'steps that pass without their cause get a warning or a hint in the run and its reports',
+  ),
   'file.failOnWarnings': test('chaos/runner/qualified', 'a pass with %s'),
   'file.acceptWarnings': test('chaos/runner/qualified', 'a pass with %s'),
   'file.awaitEtcd': test(

@@ -5,9 +5,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseShell } from '../../../src/base/shell-syntax.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
-import { slashWarnings } from '../../../src/chaos/scenario/parse-probes.ts';
+import { slashComplaints } from '../../../src/chaos/scenario/parse-probes.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
-import { scriptComplaints, scriptWarnings, withErrexitAdvice } from '../../../src/chaos/scenario/scripts.ts';
+import { scriptComplaints, withErrexitAdvice } from '../../../src/chaos/scenario/scripts.ts';
 
 function scenarioOf(keys: object): Scenario {
   const parsed = parseScenario('a.yaml', JSON.stringify(keys));
@@ -17,7 +17,7 @@ function scenarioOf(keys: object): Scenario {
 
 function messagesOf(run: string): readonly string[] {
   const scenario = scenarioOf({ steps: [{ run }] });
-  return [...scriptComplaints(scenario), ...scriptWarnings(scenario)].map(({ message }) => message);
+  return [...scriptComplaints(scenario)].map(({ message }) => message);
 }
 
 describe('a script', () => {
@@ -51,7 +51,7 @@ describe('a script', () => {
   });
 
   it.each(['client &', 'client > log 2>&1 &\nsleep 1', '(client &)', 'set -e; a & wait; b &', 'a & clusterctl wait'])(
-    '%j gets a warning about its background command',
+    '%j is refused for its background command',
     (script) => expect(messagesOf(script)).toEqual([expect.stringContaining('background command in line 1')]),
   );
 
@@ -157,11 +157,11 @@ it.each([
   ['\\/admin/', 0],
   ['/var/log', 0],
   ['panic', 0],
-])('never: %s gets %i warnings about slashes', (never, count) => {
-  expect([...slashWarnings(scenarioOf({ probes: { calm: { never } } }).probes)]).toHaveLength(count);
+])('never: %s gets %i errors about slashes', (never, count) => {
+  expect([...slashComplaints(scenarioOf({ probes: { calm: { never } } }).probes)]).toHaveLength(count);
 });
 
-it('no shipped scenario gets a warning or an error about a script or a pattern', () => {
+it('no shipped scenario gets an error about a script or a pattern', () => {
   const folder = join(import.meta.dirname, '../../../examples');
   const scenarios = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.yaml'))
@@ -169,8 +169,6 @@ it('no shipped scenario gets a warning or an error about a script or a pattern',
     .flatMap((parsed) => (parsed.ok ? parsed.value : []));
   expect(scenarios.length).toBeGreaterThan(30);
   expect(
-    scenarios.flatMap((one) =>
-      one.problemsOf([...scriptWarnings(one), ...scriptComplaints(one), ...slashWarnings(one.probes)]),
-    ),
+    scenarios.flatMap((one) => one.problemsOf([...scriptComplaints(one), ...slashComplaints(one.probes)])),
   ).toEqual([]);
 });

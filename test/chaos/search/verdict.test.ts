@@ -6,14 +6,14 @@ import { blockersOf } from '../../../src/chaos/search/summary.ts';
 import { openWorkOf, outcomeOf } from '../../../src/chaos/search/verdict.ts';
 
 const strict: WarningPolicy = { failOnWarnings: true, acceptWarnings: [] };
-const accepting: WarningPolicy = { failOnWarnings: true, acceptWarnings: ['no-tap'] };
+const accepting: WarningPolicy = { failOnWarnings: true, acceptWarnings: ['relay-error'] };
 
 it.each([
   [[], [], lenientPolicy, 'passed'],
   [[], ['caveat'], strict, 'passed'],
-  [[], ['no-tap'], lenientPolicy, 'passed'],
-  [[], ['no-tap'], strict, 'inconclusive'],
-  [[], ['no-tap'], accepting, 'passed'],
+  [[], ['relay-error'], lenientPolicy, 'passed'],
+  [[], ['relay-error'], strict, 'inconclusive'],
+  [[], ['relay-error'], accepting, 'passed'],
   [[], ['essential-trial'], lenientPolicy, 'inconclusive'],
   [['inconclusive'], [], lenientPolicy, 'inconclusive'],
   [['inconclusive', 'failed'], ['search-stopped'], lenientPolicy, 'failed'],

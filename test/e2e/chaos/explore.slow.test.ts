@@ -128,7 +128,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
     [
       'explore shop.yaml',
       shop.replace('kill store', 'kill stor'),
-      'shop.yaml:5:19: explore.only: no fault of this run matches kill stor',
+      'shop.yaml:5:19: explore.only: stor is not a fault or a process',
     ],
     ['explore shop.yaml', shop.replace('< 3s', '< 3s, needs: [db]'), 'there is no process or cluster db'],
     ['explore shop.yaml --endpoints http://127.0.0.1:0', shop, 'does not run on a remote cluster'],

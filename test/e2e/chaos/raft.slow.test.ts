@@ -37,7 +37,7 @@ steps:
   - { wait: caught-up, within: 1m }
   - { fault: restart follower --env VERSION=2 }`,
   });
-  const output = await chaos('run s.yaml', 0);
+  const output = await chaos('run s.yaml --accept-warnings partial-fault', 0);
   expect(output).toMatch(/kv.2 leads after[\s\S]*all members have caught up/);
   expect(output).toMatch(/warning: --env VERSION does not change RELEASE/);
 });

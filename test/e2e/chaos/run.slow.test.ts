@@ -365,7 +365,12 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     const steps = `steps:
   - parallel: [{ fault: kill etcd1, for: 3s }, { fault: kill etcd2, for: 3s }]
   - { fault: partition --isolate leader, for: 2s, expect: { minority: refuses } }`;
-    const run = chaos('run', write('later.yaml', `load: false\n${steps}`), '--report', 'later');
+    const run = chaos(
+      'run',
+      write('later.yaml', `load: false\nacceptWarnings: [missed-overlap]\n${steps}`),
+      '--report',
+      'later',
+    );
     expect((await run.ended).code, run.stdout.toString()).toBe(0);
     expect(resultIn('later').steps.at(-1)?.detail).toMatch(/etcd\d refuses writes$/);
   });

@@ -45,6 +45,7 @@ describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
     for (const [index, { key, reason }] of branches.entries()) {
       const line = head.length + index + 1;
       const result = steps.find((step) => step.line === line && step.outcome !== 'passed');
+      // The code of these warnings is empty-check.
       const warning = warnings.find((text) => text.startsWith(`s.yaml:${line}:`));
       context.expect.soft(result?.detail ?? warning ?? 'passed', key).toMatch(reason);
     }
@@ -57,14 +58,14 @@ describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
         context.expect.soft(unpassed.map(({ name }) => name).join(), row.key).toMatch(row.reason);
   });
 
-  it('steps that pass without their cause get a warning in the run and its reports', async (context) => {
+  it('steps that pass without their cause get a warning or a hint in the run and its reports', async (context) => {
     const { chaos, read } = chaosProject(context, {
       Procfile: 'etcd: etcd\nweb: exec sleep 1000\ndb: exec sleep 1000\n',
       's.yaml': `awaitCalls: [web]
-probes: { calm: { never: /panic/ } }
+probes: { calm: { never: panic } }
 steps:
   - run: "set +e; false; true"
-  - run: sleep 1000 &
+  - wait: 1ms
   - run: sh -c 'sleep 1000 &'
   - run: sleep 1000 & kill $!
   - run: ${clusterctl} restart leader
@@ -72,7 +73,7 @@ steps:
   - wait: new-leader
   - run: echo no process has matched
   - wait: new-leader
-  - { wait: 1ms, expect: { exec: [] } }
+  - wait: 1ms
   - run: ${clusterctl} fault partition --link web=db && ${clusterctl} fault heal --all 2> healed
   - run: ${clusterctl} stop db
   - fault: kill web
@@ -82,21 +83,19 @@ fair: true
 load: false
 settle: 0s`,
     });
-    const output = await chaos('run s.yaml --report evidence', 0);
+    const output = await chaos('run s.yaml --report evidence', 3);
 
     const expected = [
-      /s.yaml:2:.* slashes/,
-      /s.yaml:5:.* background command/,
       /s.yaml:6:.* background process/,
       /s.yaml:12:.* same election as before the command in line 11/,
-      /s.yaml:13:.* checks nothing/,
       /s.yaml:1:.* web has neither made nor received a call/,
       /partition .* without an observed effect/,
     ];
     for (const text of [output, ...['junit.xml', 'summary.md', 'report.html'].map((file) => read(`evidence/${file}`))])
       for (const warning of expected) expect(text).toMatch(warning);
-    expect(output.match(/s.yaml:\d.*warning/g)).toHaveLength(expected.length - 1);
-    for (const code of ['reused-election', 'silent-process']) expect(read('evidence/summary.md')).toContain(code);
+    expect(output.match(/clusterctl: s.yaml:\d.*(?:warning|hint):/g)).toHaveLength(expected.length - 1);
+    for (const code of ['reused-election', 'silent-process', 'background-process'])
+      expect(read('evidence/summary.md')).toContain(code);
     expect(read('healed')).toContain('without an observed effect');
     expect(read('evidence/result.json')).toContain('`kill web` still keeps web down; db is still stopped');
   });

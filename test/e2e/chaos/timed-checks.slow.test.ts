@@ -48,7 +48,7 @@ describe('a check that passes only after its fault', { timeout: 240_000 }, () =>
       'a.yaml': [...head, ...lines, ']'].join('\n'),
     });
 
-    await chaos('run a.yaml --fail-on-warnings --report report', 3);
+    await chaos('run a.yaml --report report', 3);
 
     const { qualifiers = [], steps: results }: ScenarioResult = JSON.parse(read('report/result.json'));
     expect(results.filter(({ outcome }) => outcome !== 'passed')).toEqual([]);
@@ -61,7 +61,7 @@ describe('a check that passes only after its fault', { timeout: 240_000 }, () =>
     const script = ['leader', 'new-leader']
       .map((state) => `"$BIN" wait --for caught-up; "$BIN" fault kill leader --for 8s; "$BIN" wait --for ${state}`)
       .join('; ');
-    const args = ['test', '--members', '2', '--fail-on-warnings', `set -e; ${script}; "$BIN" wait --for new-leader`];
+    const args = ['test', '--members', '2', `set -e; ${script}; "$BIN" wait --for new-leader`];
     const options = { cwd: chaosProject(test, {}).folder, env: { BIN: bin }, reject: false };
 
     const { stderr, exitCode } = await execa(bin, args, options);
@@ -71,7 +71,7 @@ describe('a check that passes only after its fault', { timeout: 240_000 }, () =>
   });
 
   it('gets a warning in the library, as does a second wait on one election', async ({ onTestFinished }) => {
-    const cluster = await startCluster({ members: 2, failOnWarnings: true });
+    const cluster = await startCluster({ members: 2 });
     onTestFinished(() => cluster.close());
     const kill = () => cluster.kill('leader', { for: '3s' });
     const within = '1m';
@@ -83,12 +83,12 @@ describe('a check that passes only after its fault', { timeout: 240_000 }, () =>
     await kill();
     await Promise.all([cluster.newLeader({ within }), cluster.newLeader({ within })]);
     await expect(cluster.reset()).rejects.toThrow(
-      /^warning: the wait for a new leader .*\[passed-after-fault\]\nfailOn/,
+      /^warning: the wait for a new leader .*\[passed-after-fault\]\nremove the cause/,
     );
 
     await cluster.during(kill(), () => cluster.caughtUp({ within }));
     await cluster.newLeader();
     await cluster.newLeader();
-    await expect(cluster.reset()).rejects.toThrow(/\[outlasted-fault\].*\[reused-election\]/s);
+    await expect(cluster.reset()).rejects.toThrow(/^warning: two waits .*\[reused-election\]\nremove the cause/);
   });
 });

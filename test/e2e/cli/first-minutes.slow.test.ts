@@ -116,8 +116,8 @@ it('`leader` and the name of an etcd stand for its process', async () => {
   expect((await type('logs -n 1 infra1')).stdout).toContain(' db | ');
   write({ 's.yaml': 'cluster: { procfile: Procfile }\nsteps:\n  - { fault: throttle infra1 0.5, for: 1s }\n' });
   expect(await type('chaos lint s.yaml')).toMatchObject({
-    code: 0,
-    stderr: expect.stringContaining('s.yaml:3: warning: 0.5 is'),
+    code: 2,
+    stderr: expect.stringContaining('s.yaml:3: 0.5 is'),
   });
   write({
     Procfile: `db: etcd --name infra1 ${urls}\n`,

@@ -77,7 +77,7 @@ it('says what is wrong with each request, goes on, and exits with 1', async () =
 
 it('does not let a fault without effect pass, cancels only earlier waits, and summarizes the test', async () => {
   const { replies } = await session(
-    { command: 'start', members: 1, links: true },
+    { command: 'start', members: 1, links: true, failOnWarnings: false },
     { command: 'endpoints-of', name: 'idle' },
     { command: 'fault', fault: 'partition --isolate idle' },
     { command: 'heal', id: 'f1' },

@@ -39,7 +39,7 @@ it('runs a command beside the processes, twice at once in one folder, and passes
   for (const run of runs) nothingIsLeftOf(run);
 });
 
-it('warns of a crash, but not of a fault, a stop or a task, and keeps the exit code', async () => {
+it('fails at a crash, but not at a fault, a stop or a task', async () => {
   const wait = 'until test -e go; do sleep 0.1; done';
   const entries = [
     `worker: ${wait}; exit 3`,
@@ -50,10 +50,8 @@ it('warns of a crash, but not of a fault, a stop or a task, and keeps the exit c
   const commands = ['fault kill web', 'stop db', 'wait --for exit worker task'];
   const run = test('--', ['touch go', ...commands.map((words) => `${place.installation.bin} ${words}`)].join(' && '));
 
-  expect((await run.ended).code).toBe(0);
-  expect(run.stderr.match(/warning: .*/g)).toEqual([
-    expect.stringMatching(/worker exited with code 3.*--exit-on-error/),
-  ]);
+  expect((await run.ended).code).toBe(1);
+  expect(run.stderr.match(/warning: .*/g)).toEqual([expect.stringMatching(/worker exited with code 3.*--keep/)]);
 });
 
 it('a failed command is followed by the faults, the exits and the last lines, but not by the shutdown', async () => {

@@ -4,9 +4,9 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { until } from '../../support/until.ts';
 
 const dist = fileURLToPath(new URL('../../../dist', import.meta.url));

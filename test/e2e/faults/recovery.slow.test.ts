@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { freeClientPort } from '../../support/ports.ts';
 
 const program = join(import.meta.dirname, '../../../bin/clusterctl');

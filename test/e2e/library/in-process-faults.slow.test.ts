@@ -2,7 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { type Cluster, type Member, startCluster } from 'clusterctl';
+import type { Cluster, Member } from 'clusterctl';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { messageOf } from '../../../src/base/thrown.ts';
 import { historyChecks } from '../../../src/chaos/runner/expect/history-checks.ts';
@@ -11,6 +11,7 @@ import { controlFolder } from '../../../src/supervisor/control/path.ts';
 import { askMember } from '../../../src/supervisor/etcd/admin-client.ts';
 import { TestClient } from '../../support/client.ts';
 import { clientOf, exitCodeOf, memberOf, scratchFolder, statusOf, untilLogged } from '../../support/clusters.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { measuredHost, probeOptions } from '../../support/measured-host.ts';
 
 /** All members share one thread, which a busy machine gives no more time than one process. */

@@ -321,7 +321,7 @@ describe('a cluster of several programs', () => {
     await expect(startCluster({ etcd, procfile: 'Procfile' })).rejects.toThrow('etcd must be one program, not a list');
     await expect(startCluster({ etcd: [] })).rejects.toThrow(TypeError);
     await expect(startCluster({ etcd: ['bundled', ''] })).rejects.toThrow("etcd[1]: expected 'bundled', 'system' or");
-    const cluster = await started(startCluster({ members: 1 }));
+    const cluster = await started(startCluster({ members: 1, acceptWarnings: ['crash'] }));
     await expect(cluster.restart('leader', { etcd: '/no/etcd' })).rejects.toThrow(
       'etcd1: there is no etcd at /no/etcd',
     );

@@ -10,7 +10,7 @@ import { until } from '../../support/until.ts';
 const bin = join(import.meta.dirname, '../../../bin/clusterctl');
 
 async function start(options: ClusterOptions) {
-  const cluster = await startCluster({ recovery: 'etcd', failOnWarnings: true, ...options });
+  const cluster = await startCluster({ recovery: 'etcd', ...options });
   onTestFinished(() => cluster.close());
   return cluster;
 }
@@ -60,7 +60,6 @@ it('each test of a shared cluster is judged by itself', { timeout: 120_000 }, as
   expect(await codesOf(cluster.reset())).toEqual([]);
 
   await expect(cluster.newLeader({ within: 100 })).rejects.toThrow('as before');
-  expect(() => cluster.acceptWarnings('crsh')).toThrow('did you mean crash?');
 });
 
 it('check() names a dead member, and close() and summary() report its crash', async () => {
@@ -92,7 +91,7 @@ it('check() names a dead member, and close() and summary() report its crash', as
 
 it('a session sends new items beside warnings, and fails its close', async () => {
   const requests = [
-    { command: 'start', members: 1, failOnWarnings: true },
+    { command: 'start', members: 1 },
     { command: 'fault', fault: 'restart etcd1' },
     { command: 'heal', id: 'f1' },
     { command: 'close' },
@@ -107,14 +106,14 @@ it('a session sends new items beside warnings, and fails its close', async () =>
   ]);
 });
 
-it('a scenario whose command outlasts its fault is inconclusive, and says what it has checked', async () => {
+it('a scenario whose command outlasts its fault passes with a hint, and says what it has checked', async () => {
   const cwd = newFolder();
   const steps =
     '[{ etcdctl: get missing }, { fault: pause leader, for: 5s }, { run: etcdctl --dial-timeout 1m --command-timeout 1m put a 1 }]';
   writeFileSync(join(cwd, 's.yaml'), `cluster: { members: 2 }\nsteps: ${steps}\n`);
-  const args = ['chaos', 'run', 's.yaml', '--fail-on-warnings', '--report', 'evidence'];
+  const args = ['chaos', 'run', 's.yaml', '--report', 'evidence'];
   const { stdout, exitCode } = await execa(bin, args, { cwd, reject: false });
-  expect(exitCode, stdout).toBe(3);
-  expect(stdout).toMatch(/get missing: found no key.*clusterctl's own load.*Cause: warning outlasted-fault/s);
-  expect(readFileSync(join(cwd, 'evidence/summary.md'), 'utf8')).toContain('**Warning:** s.yaml:2: the command began');
+  expect(exitCode, stdout).toBe(0);
+  expect(stdout).toMatch(/get missing: found no key.*clusterctl's own load/s);
+  expect(readFileSync(join(cwd, 'evidence/summary.md'), 'utf8')).toContain('**Hint:** s.yaml:2: the command began');
 });

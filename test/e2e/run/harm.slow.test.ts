@@ -34,6 +34,7 @@ function scenario(explore: string): void {
     's.yaml',
     `cluster: { procfile: Procfile }
 settle: 0s
+acceptWarnings: [out-of-reach]
 probes: { up: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", outage: 1m } }
 explore: { only: [restart web], ${explore} }
 steps: [{ run: touch ran }]`,

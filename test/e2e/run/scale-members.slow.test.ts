@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { freeClientPort } from '../../support/ports.ts';
 
 const file = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));

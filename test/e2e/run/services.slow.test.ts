@@ -76,7 +76,11 @@ it('a scenario turns on the relay for a service, and its evidence has no passwor
     'clusterctl.yaml':
       'services: { db: { env: DB_URL, shareData: true } }\ndefaults: { envFile: app.env, ready: { log: ^web } }',
   };
-  const { cwd, run } = scenarioFolder(context, files, 'settle: 100ms\nsteps: [{ fault: partition --link web=db }]');
+  const { cwd, run } = scenarioFolder(
+    context,
+    files,
+    'settle: 100ms\nacceptWarnings: [idle-cut]\nsteps: [{ fault: partition --link web=db }]',
+  );
   expect(await run()).toMatch(/exit 0$/);
   const evidence = readdirSync(join(cwd, 'evidence'), { recursive: true, withFileTypes: true })
     .flatMap((entry) => (entry.isFile() ? readFileSync(join(entry.parentPath, entry.name), 'utf8') : []))

@@ -1,7 +1,8 @@
 /** Bundled members keep what they have acknowledged when their processes are killed. */
-import { type Cluster, type Member, startCluster } from 'clusterctl';
+import type { Cluster, Member } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { clientOf } from '../../support/clusters.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { sweep } from '../../support/sweep.ts';
 import { hashesOf, WriteLoad } from '../../support/write-load.ts';
 

@@ -1,7 +1,8 @@
 /** What clients get through `etcd grpc-proxy` while members die. */
-import { startCluster } from 'clusterctl';
+
 import { expect, it, onTestFinished } from 'vitest';
 import { clientOf, memberOf } from '../../support/clusters.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { page, startProxy, watching } from '../../support/proxy.ts';
 import { until } from '../../support/until.ts';
 

@@ -1,7 +1,8 @@
 /** The bundled member as users meet it: its processes, signals, and a client that shares no code with it. */
-import { type Cluster, type Member, startCluster } from 'clusterctl';
+import type { Cluster, Member } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clientOf, memberOf, scratchFolder, untilLogged } from '../../support/clusters.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { TestMember } from '../../support/member.ts';
 import { writeProcfile } from '../../support/procfile.ts';
 import { TestWatch } from '../../support/watch.ts';

@@ -1,7 +1,8 @@
 /** The JSON gateway of the bundled member. */
-import { type Cluster, startCluster } from 'clusterctl';
+import type { Cluster } from 'clusterctl';
 import { expect, it } from 'vitest';
 import { replayGateway } from '../../support/gateway-replay.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 
 it('the JSON gateway of the bundled member answers the recorded requests as etcd 3.6.5 answered them', async () => {
   await using cluster = await startCluster({ members: 1 });

@@ -2,11 +2,12 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Cluster, startCluster } from 'clusterctl';
+import type { Cluster } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { createAuthority } from '../../support/certificates.ts';
 import { clientOf, memberOf, scratchFolder } from '../../support/clusters.ts';
 import { newMember } from '../../support/discovery.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { bundledEtcd } from '../../support/member.ts';
 import { freePorts } from '../../support/ports.ts';
 import { startWritten } from '../../support/procfile.ts';

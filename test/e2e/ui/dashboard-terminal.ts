@@ -19,6 +19,7 @@ export interface TerminalOptions {
 export function environmentIn(cwd: string): Readonly<Record<string, string>> {
   return {
     PATH: process.env['PATH'] ?? '',
+    CLUSTERCTL_RECOVERY: process.env['CLUSTERCTL_RECOVERY'] ?? '',
     HOME: cwd,
     TERM: 'xterm-256color',
     XDG_CACHE_HOME: cacheHome,

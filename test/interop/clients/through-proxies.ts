@@ -1,7 +1,8 @@
 /** Runs a client program through a bundled proxy before bundled members, and compares what it sees with real etcd. */
-import { startCluster } from 'clusterctl';
+
 import { expect, onTestFinished } from 'vitest';
 import { story } from '../../support/client-program.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { bundledEtcd } from '../../support/member.ts';
 import { startProxy } from '../../support/proxy.ts';
 import { realProgram } from '../../support/real-etcd.ts';

@@ -2,13 +2,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as passed } from 'node:timers/promises';
-import { type Cluster, type Member, startCluster } from 'clusterctl';
+import type { Cluster, Member } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { install, Run } from '../../e2e/supervisor-harness.ts';
 import { bytes, call } from '../../support/calls.ts';
 import type { TestClient } from '../../support/client.ts';
 import { clientOf, memberOf, scratchFolder, untilLogged } from '../../support/clusters.ts';
 import { leaderLost } from '../../support/leases.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { bundledEtcd } from '../../support/member.ts';
 import { debianEtcd, realProgram, run as runProgram } from '../../support/real-etcd.ts';
 import { until } from '../../support/until.ts';

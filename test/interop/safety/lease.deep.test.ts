@@ -1,9 +1,10 @@
 /** Leases among bundled and real members, and with real etcdctl, whichever member leads and whichever is asked. */
-import { type Member, startCluster } from 'clusterctl';
+import type { Member } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { memberOf } from '../../support/clusters.ts';
 import { LeaseLoad, ttl } from '../../support/lease-load.ts';
 import { grant, keysUnder, leasesOf, lifeOf, putLeased, renew, revoke } from '../../support/leases.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../../support/member.ts';
 import { debianEtcd, debianEtcdctl, realProgram, run } from '../../support/real-etcd.ts';
 import { until } from '../../support/until.ts';

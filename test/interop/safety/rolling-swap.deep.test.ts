@@ -1,6 +1,7 @@
 /** A running cluster of real etcd is changed to bundled members, one data directory at a time, and back again, while clients write. */
-import { startCluster } from 'clusterctl';
+
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { realProgram } from '../../support/real-etcd.ts';
 import { hashesOf, WriteLoad } from '../../support/write-load.ts';
 

@@ -2,10 +2,11 @@
  * Kills single members and whole clusters again and again at random moments, while clients write and keep leases alive. The seed and the
  * number of kills can be given: DURABILITY_SEED, DURABILITY_KILLS (200).
  */
-import { startCluster } from 'clusterctl';
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { LeaseLoad } from '../../support/lease-load.ts';
+import { startCluster } from '../../support/lenient-cluster.ts';
 import { hashesOf, WriteLoad } from '../../support/write-load.ts';
 
 const seed = Number(process.env['DURABILITY_SEED'] ?? 20_261_122);

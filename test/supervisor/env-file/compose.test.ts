@@ -43,9 +43,9 @@ it.each([
   ['A="x" hunter2 y', '.env:1:7: not an assignment'],
   ['A="hunter2\\0000"', '.env:1:1: A: a variable cannot contain a NUL byte'],
   ['A=${PORT:-hunter2\udce9}', '.env:1:1: A: byte 0xE9 is not UTF-8'],
-  ['A=$MISSING', '.env:1:1: warning: $MISSING has no value and is dropped from A'],
-  ['A=${missing}', '.env:1:1: warning: ${missing} has no value and is dropped from A'],
-  ['A=pa$hunter2', '.env:1:1: warning: a name after a $ has no value and is dropped from A'],
+  ['A=$MISSING', '.env:1:1: hint: $MISSING has no value and is dropped from A'],
+  ['A=${missing}', '.env:1:1: hint: ${missing} has no value and is dropped from A'],
+  ['A=pa$hunter2', '.env:1:1: hint: a name after a $ has no value and is dropped from A'],
   ['A="x" hunter2', '.env:1:7: hint: a name without = sets no variable'],
   ['=hunter2', '.env:1:1: hint: a value without a name sets no variable'],
 ])('%j is reported with its place, and without its value', (text, start) => {

@@ -128,7 +128,7 @@ export class MemberSteps {
     return {
       outcome: 'passed',
       ...done.value,
-      ...(warning && { warning: qualifier('doubtful-step', warning) }),
+      ...(warning && { warning: qualifier('empty-check', warning) }),
       ...(clauses.length > 0 && { observed: clauses.join(', ') }),
     };
   }

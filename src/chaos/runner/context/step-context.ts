@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Scope } from '../../../base/expand.ts';
 import type { Clock } from '../../../base/ports.ts';
-import type { QualifierCode } from '../../../base/qualifier.ts';
+import type { QualifierCode, QualifierLevel } from '../../../base/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { ShellPlace } from '../../../base/shell.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
@@ -57,9 +57,9 @@ export interface StepContextOptions {
   readonly calls?: CallWatch;
   /**
    * Adds a qualifier to the run, and shows the qualifier at once. `line` is the line of the qualifier's cause in the
-   * scenario, or 0 for all steps.
+   * scenario, or 0 for all steps. The default of `level` is that of the code.
    */
-  readonly qualify?: (code: QualifierCode, text: string, line?: number) => void;
+  readonly qualify?: (code: QualifierCode, text: string, line?: number, level?: QualifierLevel) => void;
 }
 
 export class StepContext {
@@ -138,9 +138,9 @@ export class StepContext {
   }
 
   /** The same code, text and line count once, as in a repeated step. */
-  qualify(code: QualifierCode, text: string, line?: number): void {
+  qualify(code: QualifierCode, text: string, line?: number, level?: QualifierLevel): void {
     const key = JSON.stringify([code, text, line]);
-    if (!this.#qualified.has(key)) this.#options.qualify?.(code, text, line);
+    if (!this.#qualified.has(key)) this.#options.qualify?.(code, text, line, level);
     this.#qualified.add(key);
   }
 

@@ -334,6 +334,9 @@ export function upSinceMs({ state, settled, startedAt }: SupervisedProcess, cloc
     : clock.monotonicMs();
 }
 
+/** Is part of the check of a process that has exited with 0, and is neither the application nor a member. */
+export const taskAdvice = 'a task needs ready: finished in clusterctl.yaml';
+
 /** Whether a fault explains the crash. */
 export function isCausedByFault({ name, isMember, atMs }: Crash, records: readonly FaultRecord[]): boolean {
   return records.some(({ fault, heal }) => {
@@ -360,7 +363,7 @@ export function crashChecks(
     const restarted = `was restarted ${count === 1 ? 'once' : `${count} times`}`;
     const { application, exit, watcher, words, error, isMember, atMs } = fatal ?? last;
     const mayBeTask = exit.code === 0 && application === undefined && !isMember;
-    const hint = mayBeTask ? ' (a task needs ready: finished in clusterctl.yaml)' : '';
+    const hint = mayBeTask ? ` (${taskAdvice})` : '';
     const ending = watcher === undefined ? describeExit(exit) : `crashed under ${watcher}`;
     const what =
       fatal === undefined

@@ -3,10 +3,11 @@
  * policy has brought the process back, unless the process keeps crashing.
  */
 import type { Clock } from '../../../base/ports.ts';
+import { asHint, type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import type { Span } from '../../result/result.ts';
 import { pause } from '../waits.ts';
 import { crashGraceMs, isCrashLoop, stabilityPollMs, stabilityTimeoutMs } from './crash-loop.ts';
-import type { Crashes } from './crashes.ts';
+import { type Crashes, taskAdvice } from './crashes.ts';
 
 export interface TestEnd {
   readonly clock: Clock;
@@ -23,15 +24,23 @@ export interface TestEnd {
   readonly onWait?: ((name: string) => void) | undefined;
 }
 
-/** Resolves to a sentence for each process whose exits would not pass a scenario, and forgets the exits so far. */
+/**
+ * Resolves to an item for each process whose exits would not pass a scenario, and forgets the exits so far. An exit with
+ * 0 before the first fault is only a hint, because the process is probably a task.
+ */
 export async function crashesOfTest(
   crashes: Pick<Crashes, 'restarts' | 'takeChecks'>,
   end: TestEnd,
-): Promise<readonly string[]> {
+): Promise<readonly Qualifier[]> {
   const looping = await loopingProcesses(crashes, end);
-  return (await crashes.takeChecks()).flatMap(({ outcome, subject = '', detail }) => {
-    if (outcome === 'failed') return detail;
-    return looping.includes(subject) ? `${subject} keeps crashing without a fault: ${detail}` : [];
+  return (await crashes.takeChecks()).flatMap(({ outcome, subject = '', detail, when }) => {
+    if (outcome !== 'failed')
+      return looping.includes(subject)
+        ? qualifier('crash', `${subject} keeps crashing without a fault: ${detail}`)
+        : [];
+    const isTask =
+      detail.includes(taskAdvice) && end.faults().every(({ fromMs }) => when !== undefined && when.fromMs < fromMs);
+    return isTask ? asHint(qualifier('crash', detail)) : qualifier('crash', detail);
   });
 }
 

@@ -5,11 +5,12 @@
  */
 
 import { listed } from '../../../base/english.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { asHint, type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { endsOf } from '../../../faults/model/link-resolver.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
-import { clustersOf, soleMembers, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
+import { clusterNameOf, clustersOf, soleMembers, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import type { Span } from '../../result/result.ts';
@@ -23,6 +24,8 @@ export interface Success extends Span {
   readonly check: CheckName;
   /** The members that the check is about, if the check names any. */
   readonly members?: readonly string[] | undefined;
+  /** Whether it is the `expect` of a step that is no fault. */
+  readonly isLaterExpect?: boolean;
 }
 
 /** A time without a leader, an acknowledged write or a good response, which has stayed within its limit. */
@@ -45,12 +48,14 @@ const gapUnderFaultMinMs = 200;
 /**
  * Returns a warning if the check has the rule `success`, began under a timed fault, and succeeded only after that fault
  * had ended. A check that was already waiting gets the warning too, as in `parallel`, unless the check runs the user's
- * own code: that code may be a workload that spans several faults.
+ * own code: that code may be a workload that spans several faults. A check that may mean "has recovered" gets a hint,
+ * unless the faults have left no quorum.
  */
 export function lateSuccess(
-  { check, members = [], fromMs, toMs }: Success,
+  { check, members = [], isLaterExpect = false, fromMs, toMs }: Success,
   records: readonly FaultRecord[],
   now: Observation,
+  topology: () => Topology,
 ): Qualifier | null {
   const timing = timingOf(check);
   if (timing.rule !== 'success') return null;
@@ -71,9 +76,19 @@ export function lateSuccess(
 
   const late = `${name} ${expired.fromMs <= fromMs ? 'began under' : 'overlapped'} \`${expired.fault.command}\`, but succeeded only after that fault had ended`;
   const advice = 'drop `for`, and heal the fault afterwards';
-  return mayBeLong
-    ? qualifier('outlasted-fault', `${late}: ${advice}, or accept outlasted-fault if it is meant to outlast the fault`)
-    : qualifier('passed-after-fault', `${late}, so it proves nothing about the fault: ${advice}`);
+  if (mayBeLong) return qualifier('outlasted-fault', `${late}: ${advice}, unless it is meant to outlast the fault`);
+  const item = qualifier('passed-after-fault', `${late}, so it proves nothing about the fault: ${advice}`);
+  if (!isLaterExpect && check !== 'wait leader' && check !== 'step etcdctl') return item;
+  const active = records.filter((one) => isLasting(one) && one.fromMs < endOf(expired) && fromMs < endOf(one));
+  const faults = active.map(({ fault }) => fault);
+  const hit = clustersOf(now.processes)
+    .flat()
+    .filter(({ name }) => touchedBy(expired.fault).includes(name));
+  return hit.some((member) => isLost(clusterNameOf(member), topology(), faults)) ? item : asHint(item);
+}
+
+export function touchedBy({ targets, links }: FaultRecord['fault']): readonly string[] {
+  return [...targets, ...endsOf(links)];
 }
 
 /**

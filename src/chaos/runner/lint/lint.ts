@@ -23,11 +23,11 @@ import { endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';
 import { isEtcd, type Participant, remoteParticipant, selectorsOf } from '../../../supervisor/participant.ts';
 import { isGenerable } from '../../../supervisor/plan.ts';
 import { unsetServiceMessages } from '../../../supervisor/services/service.ts';
-import { slashWarnings } from '../../scenario/parse-probes.ts';
-import { referenceComplaints, referenceWarnings, type Scope } from '../../scenario/references.ts';
+import { slashComplaints } from '../../scenario/parse-probes.ts';
+import { emptinessComplaints, referenceComplaints, referenceWarnings, type Scope } from '../../scenario/references.ts';
 import { remoteComplaints, targetsIn } from '../../scenario/remote.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
-import { scriptComplaints, scriptWarnings } from '../../scenario/scripts.ts';
+import { scriptComplaints } from '../../scenario/scripts.ts';
 import { plannedEnvironment, requestVariableProblems } from '../options/request-variables.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from '../options/run-options.ts';
 import { readyProbeComplaints } from '../probes/ready-probes.ts';
@@ -91,15 +91,19 @@ export async function errorsAndWarnings(
   const { remote } = plan.value;
   const ofProbes = [...readyProbeComplaints(scenario, plan.value), ...awaitCallsComplaints(scenario, plan.value)];
   const withReferences = (complaints: readonly Complaint[], scope: Scope): readonly Problem[] => [
-    ...scenario.problemsOf([...ofProbes, ...complaints, ...referenceComplaints(scenario, scope)]),
+    ...scenario.problemsOf([
+      ...ofProbes,
+      ...complaints,
+      ...referenceComplaints(scenario, scope),
+      ...emptinessComplaints(scenario, scope),
+    ]),
     ...scenario.problemsOf([...atomicComplaints(scenario, scope, plannedEnvironment(plan.value))]),
-    ...scenario.problemsOf(scriptComplaints(scenario)),
+    ...scenario.problemsOf([...scriptComplaints(scenario), ...slashComplaints(scenario.probes)]),
     ...requestVariableProblems(scenario, plan.value),
-    ...[...referenceWarnings(scenario, scope), ...scriptWarnings(scenario), ...slashWarnings(scenario.probes)].flatMap(
-      ({ code, ...complaint }) =>
-        scenario
-          .problemsOf([complaint])
-          .map((problem): Problem => ({ ...problem, severity: 'warning', qualifierCode: code })),
+    ...referenceWarnings(scenario, scope).flatMap(({ code, ...complaint }) =>
+      scenario
+        .problemsOf([complaint])
+        .map((problem): Problem => ({ ...problem, severity: 'warning', qualifierCode: code })),
     ),
   ];
   if (remote === undefined) return withReferences([...flagComplaints(scenario, options)], contents);

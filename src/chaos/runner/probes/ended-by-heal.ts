@@ -1,12 +1,11 @@
 /** Finds the outages of a probe that a failover should end, and not a heal. Pure. */
-import { endsOf } from '../../../faults/model/link-resolver.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import { isInCluster } from '../../../supervisor/participant.ts';
 import type { Topology } from '../../topology.ts';
 import { isExcused } from '../faults/outages.ts';
 import { standbysUnder } from '../faults/standbys.ts';
 import type { FaultRecord } from '../faults/timeline.ts';
-import { type GapJudge, gapEndedByHeal } from '../faults/under-fault.ts';
+import { type GapJudge, gapEndedByHeal, touchedBy } from '../faults/under-fault.ts';
 import { askedBy, type BoundProbe } from './bound-probe.ts';
 import type { ProbeGap } from './probe-gaps.ts';
 
@@ -55,8 +54,4 @@ export function outageEndedByHeal(
     if (clause !== null) return clause;
   }
   return null;
-}
-
-function touchedBy({ targets, links }: FaultRecord['fault']): readonly string[] {
-  return [...targets, ...endsOf(links)];
 }

@@ -1,7 +1,9 @@
 /** The step `fault`: waits for the roles that it names, injects it, and waits for its effect. */
 import { deferred } from '../../../base/deferred.ts';
 import type { Clock } from '../../../base/ports.ts';
+import { qualifier } from '../../../base/qualifier.ts';
 import { err, type Result } from '../../../base/result.ts';
+import { isSeenGap } from '../../../faults/links/link-gaps.ts';
 import { roleIn } from '../../../faults/model/target-resolver.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../../faults/planning/plan.ts';
 import { type FaultCommand, isInjection, verbOf } from '../../../faults/table.ts';
@@ -144,7 +146,9 @@ export class FaultSteps {
       : execute());
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
-    const { faults, text, hint, doubt, election, isElected, isUndeposed } = done.value;
+    const { faults, text, hint, doubt, election, isElected, isUndeposed, gaps = [] } = done.value;
+    const bypasses = gaps.filter(isSeenGap);
+    const bypassed = bypasses.length > 0 && { warning: qualifier('partial-fault', bypasses.join('; ')) };
     if (staysDown) for (const { id } of faults) this.unhealed.add(id);
     if (mustElect && !isElected)
       return { outcome: 'inconclusive', detail: `not reached: ${election}`, ...(isUndeposed && { isUndeposed }) };
@@ -153,7 +157,7 @@ export class FaultSteps {
     if (doubt !== undefined) return { outcome: 'inconclusive', detail: doubt };
     if (faults.length === 0 || !isInjection(command)) return { outcome: 'passed', detail: text.replaceAll('\n', '; ') };
     if (verbOf(command).isArmed)
-      return { outcome: 'passed', detail: text, faults: faults.map(({ id }) => id), ...healsMs };
+      return { outcome: 'passed', detail: text, faults: faults.map(({ id }) => id), ...healsMs, ...bypassed };
     // The election's own clause already names its winner.
     if (election !== undefined) this.#tools.members?.newLeaders();
     const crashed = command.type === 'kill' || command.type === 'stop';
@@ -173,6 +177,7 @@ export class FaultSteps {
       faults: faults.map(({ id }) => id),
       ...healsMs,
       injectedMs,
+      ...bypassed,
       ...(observed && { observed }),
     };
   }

@@ -21,6 +21,7 @@ import { Rechecks } from '../expect/rechecks.ts';
 import { timingOf } from '../faults/check-timing.ts';
 import { CountedElections } from '../faults/counted-elections.ts';
 import { pendingHeal } from '../faults/heal-wait.ts';
+import { topologyOf } from '../faults/observed-run.ts';
 import { lateSuccess, type Success } from '../faults/under-fault.ts';
 import type { AroundSequence } from '../loads/load.ts';
 import type { ProgressListener } from '../request.ts';
@@ -343,14 +344,14 @@ export class StepRunner {
   }
 
   /** Resolves to the results of a step's `expect`, which must be met by `endMs`. */
-  async #expect({ expect, line }: PlannedStep, endMs: number): Promise<readonly CheckReport[]> {
+  async #expect({ expect, line, task }: PlannedStep, endMs: number): Promise<readonly CheckReport[]> {
     const fromMs = this.#clock.monotonicMs();
     const answers = await checkAnswers(expect, this.#context, endMs);
     for (const { kind, outcome, subject = '', when } of answers) {
       // A refusal is confirmed by a timeout, and the end of a fault cannot have caused that timeout.
       if (outcome !== 'passed' || subject === 'refuses' || when === undefined) continue;
       this.#context.metExpectations.push({ subject, atMs: when.toMs });
-      this.#warnIfLate({ check: kind, fromMs, toMs: when.toMs }, line);
+      this.#warnIfLate({ check: kind, isLaterExpect: task.type !== 'fault', fromMs, toMs: when.toMs }, line);
     }
     return answers;
   }
@@ -375,8 +376,8 @@ export class StepRunner {
   #warnIfLate(success: Success, line: number): void {
     if (this.#try !== null || timingOf(success.check).rule !== 'success') return;
     const { faults, run } = this.#context;
-    const late = lateSuccess(success, faults.timeline.records, run.observer.observation());
-    if (late !== null) this.#context.qualify(late.code, late.text, line);
+    const late = lateSuccess(success, faults.timeline.records, run.observer.observation(), () => topologyOf(run));
+    if (late !== null) this.#context.qualify(late.code, late.text, line, late.level);
   }
 
   #checkOverlaps(step: FaultStep, faults: readonly string[]): void {

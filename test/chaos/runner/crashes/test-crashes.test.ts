@@ -11,15 +11,21 @@ interface Test {
   /** The member a is down from 1 s to 3 s. */
   readonly hasFault: boolean;
   readonly restarts?: boolean;
+  readonly code?: number;
   readonly awaitsRestarts: boolean;
 }
 
 /** Resolves to the warnings of a test that ends after 5 s, and to how many seconds the test's judge has waited. */
-async function judged({ exits, hasFault, restarts = true, awaitsRestarts }: Test) {
+async function judged({ exits, hasFault, restarts = true, code = 1, awaitsRestarts }: Test) {
   const cluster = new FakeCluster();
   const { clock } = cluster;
   const app = {
-    spec: { name: 'app', endpoint: null, ready: { type: 'started' }, restart: { when: 'always' } },
+    spec: {
+      name: 'app',
+      endpoint: null,
+      ready: { type: code === 0 ? 'port' : 'started' },
+      restart: { when: 'always' },
+    },
     state: { type: 'running' } as object,
     starts: 1,
     startedAt: new Date(0),
@@ -45,7 +51,7 @@ async function judged({ exits, hasFault, restarts = true, awaitsRestarts }: Test
     },
   };
   const judge = new TestJudge(run, clock, 'see the log');
-  for (const seconds of exits) clock.after(1_000 * seconds, () => onExit(process, { code: 1, signal: null }));
+  for (const seconds of exits) clock.after(1_000 * seconds, () => onExit(process, { code, signal: null }));
   if (hasFault) {
     clock.after(1_000, () => cluster.inject('kill a'));
     clock.after(3_000, () => cluster.heal());
@@ -53,7 +59,10 @@ async function judged({ exits, hasFault, restarts = true, awaitsRestarts }: Test
 
   await clock.advance(5_000);
   const warnings = await clock.run(judge.judge({ type: 'ended', awaitsRestarts }));
-  return [warnings.map(({ code, text }) => `${code}: ${text.split(':')[0]}`), Math.round(clock.now() / 1_000) - 5];
+  return [
+    warnings.map(({ level, code, text }) => `${level === 'hint' ? level : code}: ${text.split(':')[0]}`),
+    Math.round(clock.now() / 1_000) - 5,
+  ];
 }
 
 const everySecond = (from: number, to: number) => Array.from({ length: to - from }, (_, at) => from + at + 0.1);
@@ -71,6 +80,18 @@ it.each<[string, Test, readonly string[], number]>([
     'exits under a fault, and is not restarted',
     { exits: [2], hasFault: true, restarts: false, awaitsRestarts: true },
     ['crash: app exited with code 1 before the end (see the log)'],
+    0,
+  ],
+  [
+    'exits with 0 before the first fault',
+    { exits: [0.5], hasFault: true, restarts: false, code: 0, awaitsRestarts: true },
+    ['hint: app exited with code 0 before the end (a task needs ready'],
+    0,
+  ],
+  [
+    'exits with 0 after a fault',
+    { exits: [4], hasFault: true, restarts: false, code: 0, awaitsRestarts: true },
+    ['crash: app exited with code 0 before the end (a task needs ready'],
     0,
   ],
 ])('an application that %s', async (_, test, warnings, waitedSeconds) => {

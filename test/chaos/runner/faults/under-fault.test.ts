@@ -4,6 +4,7 @@ import { ok } from '../../../../src/base/result.ts';
 import { checkWriteGap } from '../../../../src/chaos/history/write-gap.ts';
 import { FaultImpact } from '../../../../src/chaos/runner/clusters/fault-impact.ts';
 import { LeaderChecks } from '../../../../src/chaos/runner/expect/leader-checks.ts';
+import { topologyOf } from '../../../../src/chaos/runner/faults/observed-run.ts';
 import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import {
   gapEndedByHeal,
@@ -119,18 +120,35 @@ it.each([
       { check, members, fromMs: 10, toMs: 3_000 },
       records,
       cluster.run.observer.observation(),
+      () => topologyOf(cluster.run),
     );
     expect(warning !== null).toBe(isLate);
   },
 );
 
-it('a long command has a code of its own, and is told to drop for or to accept the code', () => {
+it.each([
+  ['wait leader', 'kill a --for 2s', 'hint'],
+  ['step etcdctl', 'kill a --for 2s', 'hint'],
+  ['wait leader', 'kill b; kill a --for 2s', 'warning'],
+  ['wait new-leader', 'kill a --for 2s', 'warning'],
+] as const)('a late %s of three members after %s is a %s', (check, faults, level) => {
+  const { run, participants } = new FakeCluster(['a', 'b', 'c'], { mayBeRaft: true });
+  const records = faults.split('; ').flatMap((words) => recordsOf(words, [...participants]));
+  const late = lateSuccess({ check, fromMs: 10, toMs: 3_000 }, records, run.observer.observation(), () =>
+    topologyOf(run),
+  );
+  expect(late).toMatchObject({ code: 'passed-after-fault', level });
+});
+
+it('a long command only gets a hint, because it may be meant to outlast the fault', () => {
   const command = { check: 'step run', fromMs: 10, toMs: 3_000 } as const;
   expect(
-    lateSuccess(command, recordsOf('kill a --for 2s'), new FakeCluster().run.observer.observation()),
+    lateSuccess(command, recordsOf('kill a --for 2s'), new FakeCluster().run.observer.observation(), () =>
+      expect.unreachable(),
+    ),
   ).toMatchObject({
     code: 'outlasted-fault',
-    text: expect.stringMatching(/drop `for`.*accept outlasted-fault/),
+    level: 'hint',
   });
 });
 

@@ -31,15 +31,19 @@ async function lint(...args: Parameters<typeof problemsOf>): Promise<readonly st
 
 it.each([
   ['doubtful-step', 'steps: [{ fault: resume etcd1 }, { fault: pause etcd1 }]'],
-  ['unmatched-pattern', `${plain}\nexplore: { only: [dbb] }`],
-  ['background-process', 'steps: [{ run: sleep 1 & }]'],
-  ['empty-check', `probes: { calm: { never: /panic/ } }\n${wait}`],
-  [
-    'unset-variable',
-    `${plain}\nsteps: [{ wait: 1s, expect: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/?$UNSET" } }]`,
-  ],
-])('%s is the code of the warning about %j', async (code, text) => {
-  expect((await problemsOf(text)).map(noticeOf)).toMatchObject([{ code }]);
+  ['ignored-setting', `${plain}\nexplore: { except: [dbb] }`],
+])('%s is the code of the hint about %j', async (code, text) => {
+  expect((await problemsOf(text)).map(noticeOf)).toMatchObject([{ code, level: 'hint' }]);
+});
+
+it.each([
+  `${plain}\nexplore: { only: [dbb] }`,
+  'steps: [{ run: sleep 1 & }]',
+  'steps: [{ wait: 1s, expect: { exec: [] } }]',
+  `probes: { calm: { never: /panic/ } }\n${wait}`,
+  `${plain}\nsteps: [{ wait: 1s, expect: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/?$UNSET" } }]`,
+])('%j is an error', async (text) => {
+  expect(await problemsOf(text)).toMatchObject([{ severity: 'error' }]);
 });
 
 it.each([
@@ -162,9 +166,9 @@ it.each([
 });
 
 it.each([
-  ['{ fault: resume etcd1 }, { fault: pause etcd1 }', /warning: nothing to resume/],
-  ['{ run: clusterctl scale etcd=5 }, { fault: kill leeder }', /warning: .*leeder.*the command in line 1/],
-  ['{ run: clusterctl reload }, { fault: rate 1K }', /warning: rate works only on/],
+  ['{ fault: resume etcd1 }, { fault: pause etcd1 }', /hint: nothing to resume/],
+  ['{ run: clusterctl scale etcd=5 }, { fault: kill leeder }', /hint: .*leeder.*the command in line 1/],
+  ['{ run: clusterctl reload }, { fault: rate 1K }', /hint: rate works only on/],
 ])('warns about %s, which a command may make possible', async (steps, warning) => {
   expect(await lint(`steps: [${steps}]`)).toEqual([expect.stringMatching(warning)]);
 });
@@ -189,13 +193,13 @@ it('reports a request that would not be sent as intended', async () => {
 it.each([
   ['probes: { a: { http: /, headers: { A: $UNSET_TOKEN, B: 1.10 } } }', '$UNSET_TOKEN is not set'],
   ['expect: { http: /, headers: { A: $UNSET_TOKEN } }', '$UNSET_TOKEN is not set'],
-  ['steps: [{ wait: 1s, expect: { http: "/?$filter=$UNSET_TOKEN" } }]', 'warning: $UNSET_TOKEN is not set'],
+  ['steps: [{ wait: 1s, expect: { http: "/?$filter=$UNSET_TOKEN" } }]', '$UNSET_TOKEN is not set'],
   ['probes: { a: { http: /, headers: { A: $CLUSTERCTL_PORT_B } } }', '$CLUSTERCTL_PORT_B has no value'],
   [
     'actions: { a: { exec: a } }\nexpect: { exec: a $CLUSTERCTL_ACTION_ID $CLUSTERCTL_ACTION_OUTCOM $CLUSTERCTL_MINE }',
     '$CLUSTERCTL_ACTION_OUTCOM has no value',
   ],
-  ['explore: { only: [dbb, app, kill leader, refuse, "localhost:1"] }', 'warning: explore.only: dbb is not a'],
+  ['explore: { only: [dbb, app, kill leader, refuse, "localhost:1"] }', 'explore.only: dbb is not a'],
 ])('reports the unknown name in %s', async (text, expected) => {
   expect(await lint(`run: a\n${text}`)).toEqual([expect.stringContaining(expected)]);
 });
