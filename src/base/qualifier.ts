@@ -128,11 +128,6 @@ const table = {
     remedy: 'take the port from `$CLUSTERCTL_PORT_NAME`, or declare the server as a service',
   },
 
-  'procfile-line': {
-    level: 'warning',
-    meaning: 'a line of the Procfile is ignored, or is no complete entry',
-    remedy: 'correct the line',
-  },
   'missing-member': {
     level: 'warning',
     meaning: 'a member of a declared cluster may be missing after an unfinished change',
@@ -157,16 +152,6 @@ const table = {
     level: 'warning',
     meaning: 'the faults of a search cannot reach a server or a link',
     remedy: 'follow the message, as by declaring a [service](services.md)',
-  },
-  'dropped-option': {
-    level: 'warning',
-    meaning: "pytest's fixture ignores an option of a marker that is not the closest, or a parameter that is no dict",
-    remedy: 'set all options in the closest marker, or in an indirect parameter',
-  },
-  'bare-share': {
-    level: 'warning',
-    meaning: 'a share without `%` in `clusterctl fault` may be misread; an error in scenarios and the libraries',
-    remedy: 'write the share with `%`',
   },
   'empty-check': {
     level: 'warning',
@@ -256,10 +241,22 @@ const table = {
     remedy: 'put the cluster under test first in the Procfile',
   },
 
+  'procfile-line': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'a line of the Procfile is ignored, or is no complete entry; in a test, this is an error',
+    remedy: 'correct the line',
+  },
+  'bare-share': {
+    level: 'hint',
+    isWarningOutsideTests: true,
+    meaning: 'a share without `%` in `clusterctl fault` may be misread; in a test, this is an error',
+    remedy: 'write the share with `%`',
+  },
   'ignored-file': {
     level: 'hint',
     isWarningOutsideTests: true,
-    meaning: '`.overmind.env` or a second settings file is not read',
+    meaning: '`.overmind.env` or a second settings file is not read; in a test, the latter is an error',
     remedy: 'remove the file, or pass `--env-rules overmind`',
   },
   'env-line': {
@@ -296,7 +293,7 @@ const table = {
   'http-proxy': {
     level: 'hint',
     isWarningOutsideTests: true,
-    meaning: 'a proxy variable may lead local requests past the faults',
+    meaning: 'a proxy variable may lead local requests past the faults; a test extends `NO_PROXY` itself',
     remedy: 'add `localhost,127.0.0.1` to `NO_PROXY`',
   },
   'no-tap': {
@@ -365,11 +362,6 @@ const table = {
     meaning: 'a declared cluster has had no leader for 5 s, and no pattern of a role matches what its members respond',
     remedy: 'let [the pattern](clusters.md) match a whole line; ignore this if the members were still campaigning',
   },
-  'no-effect-yet': {
-    level: 'hint',
-    meaning: 'a fault has shown no effect when its call returns',
-    remedy: 'use its target before the heal',
-  },
   'default-port': {
     level: 'hint',
     meaning: 'a server outside the test listens on port 2379, where some calls of etcdctl would reach it',
@@ -403,7 +395,8 @@ const table = {
   'ignored-flag': {
     level: 'hint',
     isWarningOutsideTests: true,
-    meaning: 'a flag, or a setting of `.goreman`, `.foreman` or overmind, has no effect',
+    meaning:
+      'a flag, or a setting of `.goreman`, `.foreman` or overmind, has no effect; in a test, such a flag is an error',
     remedy: 'remove the flag or the setting',
   },
   'literal-reference': {

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { adoptPipedFilesOfParent } from '../base/files/piped-files.ts';
 import { isQualifier } from '../base/notice.ts';
-import type { Hint } from '../base/qualifier.ts';
+import { type Hint, textsOf } from '../base/qualifier.ts';
 import { ok } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { tryOr } from '../base/try-or.ts';
@@ -79,7 +79,11 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   const fileDefaults =
     'procfile' in command.flags ? await withDeclaredProcfile(settled.value, mode) : settled.value.fileDefaults;
   const flags = valuesOf(command.flags, given, fileDefaults);
-  if (process.env[detachedVariable] === undefined) for (const warning of flagWarnings(line, flags)) report(warning);
+  const warnings = process.env[detachedVariable] === undefined ? flagWarnings(line, flags) : [];
+  // A test would pass without what such a flag asks for.
+  const ignored = command.isTest === true ? textsOf(warnings, 'ignored-flag') : [];
+  if (ignored.length > 0) return misused(ignored.map((text) => `${text}: remove it`).join('\n'));
+  for (const warning of warnings) report(warning);
   const code = await command.run({ words, flags, typed: line.typed, from, settings, hints, commands });
   // A finished run must not stay alive because a terminal takes no output, or because some stray process holds a pipe.
   return command.supervises === true ? process.exit(code) : code;
@@ -98,7 +102,7 @@ function leaveDeletedFolder(basedir: string | null): void {
   }
 }
 
-/** Returns a `Report` that prints each qualifier as a hint, and adds the hint to `hints`. An unused flag spoils no pass. */
+/** Returns a `Report` that prints each qualifier as a hint, and adds the hint to `hints`. */
 function reportAsHints(hints: Hint[]): Report {
   return (notice) => {
     const shown = isQualifier(notice) ? ({ ...notice, level: 'hint' } as const) : notice;

@@ -51,13 +51,13 @@ async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<
   const ofFaults = faultQualifiers(file, [...setup, ...steps]);
   const qualifiers = [
     ...acceptanceHints(policy.acceptWarnings, file),
-    ...ofFaults.filter(({ level }) => level === 'hint'),
+    ...ofFaults.filter(({ code }) => code !== 'bare-share'),
     ...problems.map(noticeOf).filter(isQualifier),
   ];
   reportAll(qualifiers.map(noticeText), complain);
 
   const errors = [
-    ...ofFaults.flatMap(({ level, place, text }) => (level === 'hint' ? [] : atPlace(place, text))),
+    ...ofFaults.flatMap(({ code, place, text }) => (code === 'bare-share' ? atPlace(place, text) : [])),
     ...problems.filter(({ severity }) => severity === 'error').map(formatProblem),
   ];
   return errors.length === 0 ? ok({ ...read.value, qualifiers }) : err(errors);

@@ -2,7 +2,7 @@
 
 import { Activity } from '../base/activity.ts';
 import { pollUntil } from '../base/poll-until.ts';
-import { type Qualifier, qualifier, qualifiersOf } from '../base/qualifier.ts';
+import { qualifier, qualifiersOf } from '../base/qualifier.ts';
 import { err, ok } from '../base/result.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
 import type { Span } from '../chaos/result/result.ts';
@@ -307,15 +307,10 @@ export class RunningCluster implements Cluster {
     return this.#changes.track(async () => {
       // The table of faults is loaded only by programs that use the table.
       const { parseFaultLine } = await import('./fault-line.ts');
-      const command = parseFaultLine(line, (item) => this.qualify(item));
+      const command = parseFaultLine(line, (item) => this.#warnings.add([item]));
       const reply = await this.#carryOut(command);
       return { ...reply, fault: command.type === 'list' || command.type === 'heal' ? null : this.#faultOf(reply) };
     });
-  }
-
-  /** Adds an item to the current test. `isReleased`: the field `warnings` of a session has the item too. */
-  qualify(item: Qualifier, { isReleased = false } = {}): void {
-    this.#warnings.add([item], { isReleased });
   }
 
   /** Later waits for a leader, or for members to catch up, reject with `timed-out` when `signal` aborts. */
@@ -640,7 +635,9 @@ export class RunningCluster implements Cluster {
     if (this.members.length === 0) return;
     const processes = async () => (await this.#supervisor.ask({ command: 'status', names: [] })).status.processes;
     for (const name of await untilMembersListen(processes, timeoutMs))
-      this.qualify(qualifier('slow-start', `${name} accepts no connection after ${timeoutMs / 1_000} s: see its log`));
+      this.#warnings.add([
+        qualifier('slow-start', `${name} accepts no connection after ${timeoutMs / 1_000} s: see its log`),
+      ]);
   }
 
   /** If there are several clusters, this is about the first. */

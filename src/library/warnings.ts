@@ -74,7 +74,7 @@ export class Warnings {
 
   /** Warns if a fault may test less than the program assumes, because a program does not see the text of a fault. */
   ofReply(
-    { faults, doubt, hint, gaps = [], qualifiers = [] }: FaultReply,
+    { faults, doubt, gaps = [], qualifiers = [] }: FaultReply,
     services: readonly { readonly name: string }[],
   ): void {
     const hitsService = services.some(({ name }) => faults.some(({ targets }) => targets.includes(name)));
@@ -82,7 +82,6 @@ export class Warnings {
     const misses = [
       ...(doubt === undefined ? [] : [qualifier('no-effect', doubt)]),
       ...(hitsService ? qualifiersOf('partial-fault', unseen).map(asHint) : []),
-      ...(hitsService && hint !== undefined ? [qualifier('no-effect-yet', hint)] : []),
     ];
     this.add(misses, { isReleased: true });
     this.add(qualifiers);

@@ -13,3 +13,16 @@ export function loopbackProxyWarning(env: EnvironmentVariables): string | null {
   if (variable === undefined || exceptions.includes('*') || captured.length === 0) return null;
   return `${variable} is set, so processes may send their local requests to the proxy, where no fault hits them: add ${captured.join(',')} to ${exceptionVariable}`;
 }
+
+/** Returns the variables that keep a test's local requests from the proxy. Programs differ in the spelling that they read. */
+export function loopbackExceptions(env: EnvironmentVariables): Readonly<Record<string, string>> {
+  if (!proxyVariables.some((name) => env[name])) return {};
+  const extended = (list = '') => {
+    const hosts = list.split(/[\s,]+/).filter((host) => host !== '');
+    return hosts.includes('*') ? list : [...new Set([...hosts, ...loopbackHosts])].join(',');
+  };
+  return {
+    no_proxy: extended(env['no_proxy'] || env['NO_PROXY']),
+    NO_PROXY: extended(env['NO_PROXY'] || env['no_proxy']),
+  };
+}

@@ -135,7 +135,7 @@ function planFile(
   counts: Pick<PlanOptions, 'scaled' | 'settings'>,
   report: Report,
 ): Result<Planned, Refusal> {
-  const procfile = readProcfile(procfileOf(options), report);
+  const procfile = readProcfile(procfileOf(options), report, options.isIsolated);
   if (!procfile.ok) return procfile;
   const combined = withCluster(procfile.value.entries, options);
   if (!combined.ok) {

@@ -70,7 +70,7 @@ export interface ReadConfig {
  * refer to. If the caller has not read those files, an `envFile` with errors is skipped.
  */
 export async function readConfig(
-  options: ConfigChoice & Pick<RunOptions, 'envRules'>,
+  options: ConfigChoice & Pick<RunOptions, 'envRules'> & Partial<Pick<RunOptions, 'isIsolated'>>,
   reader: Reader,
   shared: readonly Variable[] | null = null,
 ): Promise<Result<ReadConfig, Refusal>> {
@@ -79,8 +79,11 @@ export async function readConfig(
   if (options.config === false || (options.config === null && !hasProjectFile(file)))
     return ok({ config: emptyConfig, fits: () => true });
   const other = join(dirname(file), otherSpelling);
-  if (options.config === null && file !== other && hasProjectFile(other))
-    report(qualifier('ignored-file', `${other} is ignored, because there is ${file}: keep one of them`));
+  if (options.config === null && file !== other && hasProjectFile(other)) {
+    const text = `${other} is ignored, because there is ${file}: keep one of them`;
+    report(options.isIsolated ? text : qualifier('ignored-file', text));
+    if (options.isIsolated) return err('usage');
+  }
   const trust = options.config === null ? checkTrust(file, options) : null;
   if (trust?.ok === false) {
     report(`${trust.error}, or name the file with --config`);

@@ -12,10 +12,16 @@ import { type Refusal, type Report, reportProblems } from './report.ts';
 /** No more Procfiles are suggested in place of a missing one. */
 const choicesMax = 5;
 
-/** Returns a Procfile with at least one entry and no errors. `file` may be `-` for standard input. */
-export function readProcfile(file: string, report: Report): Result<Procfile, Refusal> {
+/**
+ * Returns a Procfile with at least one entry and no errors. `file` may be `-` for standard input. For a test, every
+ * problem is an error, because the test would pass without the process of an ignored line.
+ */
+export function readProcfile(file: string, report: Report, isTest = false): Result<Procfile, Refusal> {
   const read = readProcfileText(file, report);
-  return read.ok ? usable(parseProcfile(read.value.name, read.value.text), report) : read;
+  if (!read.ok) return read;
+  const procfile = parseProcfile(read.value.name, read.value.text);
+  const problems = procfile.problems.map((problem) => (isTest ? { ...problem, severity: 'error' as const } : problem));
+  return usable({ ...procfile, problems }, report);
 }
 
 /** Returns the text of the file and its name for problems. */

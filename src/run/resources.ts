@@ -77,7 +77,7 @@ async function openOthers(
   const { tracers, features } = await openTracers(plan, etcds, report);
   const hasFaults = options.links || options.plannedFaults.length > 0;
   const hasClients = planned.specs.some((spec) => programOf(spec.command) !== 'etcd');
-  const proxyWarning = hasFaults && hasClients ? loopbackProxyWarning(plan.environment) : null;
+  const proxyWarning = hasFaults && hasClients && !options.isIsolated ? loopbackProxyWarning(plan.environment) : null;
   if (proxyWarning !== null) report(qualifier('http-proxy', proxyWarning));
   const ports = new Set<number>();
   const services = new ServiceMonitor();

@@ -28,15 +28,12 @@ const everywhere = ['scenario', 'search', 'test', 'library'] as const;
 
 const table: Partial<Record<QualifierCode, readonly EntryPoint[]>> = {
   'health-only': everywhere,
-  'procfile-line': everywhere,
   'missing-member': everywhere,
   'no-control': everywhere,
   'no-tracer': everywhere,
   'relay-error': everywhere,
   'out-of-reach': ['search'],
-  'dropped-option': ['library'],
   'empty-check': ['scenario', 'trial'],
-  'bare-share': everywhere,
   'unmatched-pattern': ['scenario', 'search'],
   'ambiguous-response': ['scenario', 'search'],
   'partial-fault': everywhere,
@@ -145,7 +142,6 @@ const producers: Readonly<Record<string, string>> = {
   'e2e/chaos/sabotages.slow': 'reused-election silent-process background-process empty-check',
   'e2e/chaos/waits.slow': 'slow-start unmatched-role',
   'e2e/chaos/without-tap.slow': 'start-repeated',
-  'e2e/cli/session.slow': 'dropped-option',
   'e2e/cli/test-warnings.slow':
     'bare-share partial-fault default-endpoint ignored-flag ignored-steps incomplete-scenario incomplete-evidence ' +
     'unused-folder out-of-reach',
@@ -153,7 +149,6 @@ const producers: Readonly<Record<string, string>> = {
   'e2e/library/warnings.slow': 'crash idle-cut fault-already-over',
   'e2e/run/harm.slow': 'trials-change-data changed-files undeclared-server',
   'e2e/run/sharing.slow': 'unseen-data reaches-development unknown-development',
-  'library/warnings': 'no-effect-yet',
   'run/container-check': 'taken-over',
   'run/env-rules': 'literal-reference ignored-env-text',
   'run/rereading.slow': 'empty-pipe',

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { defaultPolicy, lenientPolicy, type Qualifier, qualifier } from '../../src/base/qualifier.ts';
+import { defaultPolicy, lenientPolicy, qualifier } from '../../src/base/qualifier.ts';
 import { startCluster } from '../../src/library/start-cluster.ts';
 import { Warnings } from '../../src/library/warnings.ts';
 import type { FaultFacts } from '../../src/supervisor/observe/model.ts';
@@ -18,13 +18,6 @@ it('a crash has an error code of its own, and traffic that a fault only may miss
   expect(warnings.takeError()).toBeNull();
   warnings.add([qualifier('no-effect', 'a'), qualifier('crash', 'b')]);
   expect(warnings.takeError()?.code).toBe('crashed');
-});
-
-it('a fault on a service that has shown no effect yet gets a hint', () => {
-  const shown: Qualifier[] = [];
-  const reply = { text: '', faults: [{ targets: ['db'] } as unknown as FaultFacts], hint: 'nobody has called db' };
-  new Warnings(lenientPolicy, (item) => shown.push(item)).ofReply(reply, [{ name: 'db' }]);
-  expect(shown).toMatchObject([{ code: 'no-effect-yet', text: 'nobody has called db' }]);
 });
 
 it('accepting a code does not allow harm, and the error does not advise it', () => {

@@ -99,8 +99,6 @@ async function opened(wanted: Partial<RunOptions> = {}): Promise<Run> {
 
 it.each<[QualifierCode, Files, Partial<RunOptions>?]>([
   ['ignored-file', { '.overmind.env': 'A=1' }],
-  ['ignored-file', { 'clusterctl.yaml': '{}', 'clusterctl.yml': '{}' }],
-  ['procfile-line', { Procfile: 'web: serve\nweb: again' }],
   ['env-line', { '.env': 'PATH=/nowhere' }],
   ['env-line', { '.env': 'no assignment' }, { envRules: 'foreman' }],
   ['unset-variable', { '.env': 'A=$MISSING' }],
@@ -112,6 +110,26 @@ it.each<[QualifierCode, Files, Partial<RunOptions>?]>([
   write(files);
   await opened(options);
   expect(codes).toEqual([code]);
+});
+
+it.each<[QualifierCode, Files]>([
+  ['ignored-file', { 'clusterctl.yaml': '{}', 'clusterctl.yml': '{}' }],
+  ['procfile-line', { Procfile: 'web: serve\nweb: again' }],
+])('%s is the code for %j under start, and a test does not start', async (code, files) => {
+  write(files);
+  expect([await open(), codes]).toEqual(['usage', []]);
+  await opened({ isIsolated: false });
+  expect(codes).toEqual([code]);
+});
+
+it('the processes and the command of a test send no local request to a proxy', async () => {
+  vi.stubEnv('http_proxy', `http://127.0.0.1:${peerPort}`);
+  vi.stubEnv('no_proxy', '');
+  vi.stubEnv('NO_PROXY', 'example.com');
+  const run = await opened();
+  const hosts = 'example.com,localhost,127.0.0.1';
+  for (const env of [run.supervisor.processes[0]?.spec.env, run.commandEnvironment(process.env)])
+    expect(env).toMatchObject({ no_proxy: hosts, NO_PROXY: hosts });
 });
 
 it.each<[QualifierCode, Files]>([
@@ -166,10 +184,10 @@ it('missing-member: an earlier run has left the note of a removal', async () => 
   expect(codes).toEqual(['missing-member']);
 });
 
-it('no-tap and http-proxy: a run with link faults has no tap, and a proxy variable', async () => {
+it('no-tap and http-proxy: start with link faults has no tap, and a proxy variable', async () => {
   vi.stubEnv('http_proxy', `http://127.0.0.1:${peerPort}`);
   vi.spyOn(ProxyThread.prototype, 'ask').mockResolvedValue(ok(undefined));
-  await opened({ links: true });
+  await opened({ links: true, isIsolated: false });
   expect(codes).toEqual(['no-tap', 'http-proxy']);
 });
 

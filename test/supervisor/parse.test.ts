@@ -34,12 +34,12 @@ describe('the Procfile grammar', () => {
       [14, 'last', 'echo no newline at end of file; sleep 1'],
     ]);
     expect(problems).toEqual([
-      'Procfile:8:1: warning: the name of this entry looks like part of a command (a Procfile has no continuation lines: put the command on one line, or in a script)',
-      'Procfile:9:1: warning: ignored: no name before the `:` (an entry is `name: command`)',
-      'Procfile:10:7: warning: empty has no command',
-      'Procfile:11:8: warning: empty2 has no command',
-      'Procfile:16:1: warning: ignored: no `:` after a name (an entry is `name: command`)',
-      'Procfile:19:3: warning: ignored: no `:` after a name ' +
+      'Procfile:8:1: hint: the name of this entry looks like part of a command (a Procfile has no continuation lines: put the command on one line, or in a script)',
+      'Procfile:9:1: hint: ignored: no name before the `:` (an entry is `name: command`)',
+      'Procfile:10:7: hint: empty has no command',
+      'Procfile:11:8: hint: empty2 has no command',
+      'Procfile:16:1: hint: ignored: no `:` after a name (an entry is `name: command`)',
+      'Procfile:19:3: hint: ignored: no `:` after a name ' +
         '(a Procfile has no continuation lines: put the command on one line, or in a script)',
     ]);
   });
@@ -51,7 +51,7 @@ describe('the Procfile grammar', () => {
       [2, 'b', 'echo b; sleep 1'],
     ]);
     expect(problems).toEqual([
-      'Procfile:2:1: warning: ignored: there is an entry a at line 1 already (give each entry its own name)',
+      'Procfile:2:1: hint: ignored: there is an entry a at line 1 already (give each entry its own name)',
     ]);
   });
 
@@ -87,9 +87,9 @@ describe('the Procfile grammar', () => {
     expect(entries.map((entry) => entry.name)).toEqual(['get', 'win', 'web']);
     const hint = '(a Procfile has no continuation lines: put the command on one line, or in a script)';
     expect(problems.map(formatProblem)).toEqual([
-      `Procfile:2:3: warning: ignored: continuation of the previous line ${hint}`,
-      `Procfile:3:1: warning: ignored: continuation of the previous line ${hint}`,
-      `Procfile:4:1: warning: ignored: continuation of the previous line ${hint}`,
+      `Procfile:2:3: hint: ignored: continuation of the previous line ${hint}`,
+      `Procfile:3:1: hint: ignored: continuation of the previous line ${hint}`,
+      `Procfile:4:1: hint: ignored: continuation of the previous line ${hint}`,
     ]);
   });
 

@@ -20,39 +20,33 @@ _own_clusters: WeakKeyDictionary[pytest.Item, Cluster] = WeakKeyDictionary()
 def etcd_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """An etcd cluster for this test alone.
 
-    The closest `@pytest.mark.etcd_cluster(members=5)` gives the cluster options. A dict as indirect parameter
-    overrides those options.
+    Each `@pytest.mark.etcd_cluster(members=5)` gives the cluster options, and the closest marker wins. A dict as
+    indirect parameter overrides those options.
     """
-    marker = request.node.get_closest_marker("etcd_cluster") or pytest.mark.etcd_cluster.mark
-    parameter = getattr(request, "param", {})
-    overrides = parameter if isinstance(parameter, Mapping) else {}
-    with Cluster(*marker.args, **{**marker.kwargs, **overrides}) as cluster:
-        if dropped := ", ".join(sorted(_dropped_options(request.node).difference(overrides))):
-            text = f"only the closest etcd_cluster marker applies, which drops {dropped}: set all options in one marker"
-            cluster.call("warn", code="dropped-option", text=text)
-        if parameter is not None and not isinstance(parameter, Mapping):
-            text = f"etcd_cluster ignores a parameter of type {type(parameter).__name__}"
-            cluster.call("warn", code="dropped-option", text=f'{text}: pass a dict such as {{"members": 5}}')
+    parameter = getattr(request, "param", None)
+    if parameter is not None and not isinstance(parameter, Mapping):
+        raise TypeError(f'etcd_cluster takes a dict such as {{"members": 5}}, not {type(parameter).__name__}')
+    with Cluster(**{**_marked_options(request.node), **(parameter or {})}) as cluster:
         _own_clusters[request.node] = cluster
         yield cluster
 
 
-def _dropped_options(item: pytest.Item) -> set[str]:
-    """Returns the options of other markers that the closest marker lacks.
+def _marked_options(item: pytest.Item) -> dict[str, Any]:
+    """Merges the options of all markers.
 
-    A test may override a value of its class or module. But a different value on the same node, as in the marks of a
-    `pytest.param`, can never apply, so it counts as dropped.
+    A test may override a value of its class or module. But a second value on the same node, as in the marks of a
+    `pytest.param`, could never apply, so it is an error.
     """
-    markers = list(item.iter_markers_with_node("etcd_cluster"))
-    if not markers:
-        return set()
-    closest_node, closest = markers[0]
-    return {
-        name
-        for node, marker in markers[1:]
-        for name, value in marker.kwargs.items()
-        if name not in closest.kwargs or (node is closest_node and value != closest.kwargs[name])
-    }
+    options: dict[str, Any] = {}
+    nodes: dict[str, object] = {}
+    for node, marker in item.iter_markers_with_node("etcd_cluster"):
+        if marker.args:
+            raise TypeError("the marker etcd_cluster takes only keywords, such as members=5")
+        for name, value in marker.kwargs.items():
+            if options.setdefault(name, value) != value and nodes[name] is node:
+                raise TypeError(f"two etcd_cluster markers of {node.name} differ in {name}: use an indirect parameter")
+            nodes.setdefault(name, node)
+    return options
 
 
 def pytest_configure(config: pytest.Config) -> None:

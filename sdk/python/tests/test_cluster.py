@@ -78,24 +78,27 @@ def test_indirect_parameter_overrides_the_marker(etcd_cluster: Cluster) -> None:
     assert etcd_cluster.tls
 
 
-def test_dropped_options_are_named(pytester: pytest.Pytester) -> None:
+def test_markers_are_merged_or_refused(pytester: pytest.Pytester) -> None:
     pytester.makepyfile("""
         import pytest
         pytestmark = pytest.mark.etcd_cluster(members=3, tls=True)
 
-        @pytest.mark.etcd_cluster(members=1, fail_on_warnings=False)
-        @pytest.mark.parametrize("etcd_cluster", [5], indirect=True)
-        def test_lenient(etcd_cluster):
-            assert etcd_cluster.tls is None
+        @pytest.mark.etcd_cluster(members=1)
+        def test_merged(etcd_cluster):
+            assert etcd_cluster.tls and len(etcd_cluster.members) == 1
 
-        @pytest.mark.etcd_cluster(members=1, tls=False)
+        @pytest.mark.parametrize("etcd_cluster", [5], indirect=True)
+        def test_no_dict(etcd_cluster):
+            pass
+
+        @pytest.mark.etcd_cluster(members=1)
         @pytest.mark.parametrize("case", [pytest.param(0, marks=pytest.mark.etcd_cluster(members=5))])
-        def test_strict(etcd_cluster, case):
+        def test_conflict(etcd_cluster, case):
             pass
     """)
     result = pytester.runpytest_subprocess("-W", "error")
-    result.assert_outcomes(passed=2, errors=1)
-    result.stdout.fnmatch_lines_random(["*drops tls:*dropped-option*", "*drops members:*", "*of type int*"])
+    result.assert_outcomes(passed=1, errors=2)
+    result.stdout.fnmatch_lines_random(["E *takes a dict*not int", "E *differ in members*"])
 
 
 def time_out_in_a_wait(cluster: Cluster) -> None:
@@ -175,17 +178,17 @@ def test_summary_has_the_warnings_that_a_test_captures(pytester: pytest.Pytester
         pytestmark = pytest.mark.etcd_cluster(members=1, fail_on_warnings=False)
 
         def test_output(etcd_cluster, capsys):
-            etcd_cluster.call("warn", code="dropped-option", text="first")
+            etcd_cluster.accept_warnings("first")
             capsys.readouterr()
 
         def test_parts(etcd_cluster, subtests):
             with subtests.test():
-                etcd_cluster.call("warn", code="dropped-option", text="second")
+                etcd_cluster.accept_warnings("second")
     """)
     result = pytester.runpytest_subprocess(*flags)
     assert result.ret == 0
-    result.stdout.fnmatch_lines(["*::test_output", "  clusterctl: warning: first *"], consecutive=True)
-    result.stdout.fnmatch_lines(["*::test_parts", "  clusterctl: warning: second *"], consecutive=True)
+    result.stdout.fnmatch_lines(["*::test_output", "  clusterctl: hint: first *"], consecutive=True)
+    result.stdout.fnmatch_lines(["*::test_parts", "  clusterctl: hint: second *"], consecutive=True)
 
 
 def test_plugin_loads_in_a_pytest_that_exports_no_types() -> None:

@@ -24,6 +24,7 @@ import {
   isLasting,
   lateSuccess,
   type Success,
+  touchedBy,
   uncheckedCluster,
   whileQuorumIsLeft,
 } from './faults/under-fault.ts';
@@ -65,7 +66,7 @@ interface Succeeded extends Pick<Success, 'check' | 'members'> {
 const effectDelayMs = 500;
 
 export class TestJudge {
-  readonly #run: ObservedRun;
+  readonly #run: ObservedRun & RelayedRun;
   readonly #clock: Clock;
   readonly #faults: FaultWatch;
   readonly #crashes: Crashes;
@@ -83,6 +84,7 @@ export class TestJudge {
     this.#crashAdvice = crashAdvice;
     this.#faults = new FaultWatch(run.observer, clock);
     this.#crashes = new Crashes(run, { lastWords: () => '' }, clock, this.#faults.timeline);
+    this.#crashes.learnTasks();
     this.#cuts = new ClientCuts(run, this.#faults, clock);
   }
 
@@ -157,7 +159,9 @@ export class TestJudge {
     const aftermath = this.#aftermathOf(fault);
     if (effectMs === null)
       return qualifiersOf('no-effect', ineffectiveWarnings([{ ...fault, ...(aftermath && { aftermath }) }]));
-    return [...idleCuts, ...qualifiersOf('partial-fault', aftermath?.gaps ?? [])];
+    // A fault may have been effective before a connection escaped the fault.
+    const missed = this.#run.relay?.missedAmong(touchedBy(fault)) ?? [];
+    return [...idleCuts, ...qualifiersOf('partial-fault', [aftermath?.gaps ?? [], missed].flat())];
   }
 
   /** A test may end without healing its fault. */

@@ -2,18 +2,19 @@
  * How the qualifiers of a trial get from its process to the search, and what the qualifiers mean for the search. Pure.
  */
 import { parseObject } from '../../base/json-check.ts';
-import { endsTest, isQualifierCode, type Qualifier, qualifier, rowOf } from '../../base/qualifier.ts';
+import { asHint, endsTest, isQualifierCode, type Qualifier, qualifier, rowOf } from '../../base/qualifier.ts';
 
 /** Returns the line that a trial writes to standard error. */
-export function qualifierRecord({ code, text, place }: Qualifier): string {
-  return `${JSON.stringify({ code, text, place })}\n`;
+export function qualifierRecord({ level, code, text, place }: Qualifier): string {
+  return `${JSON.stringify({ level, code, text, place })}\n`;
 }
 
 /** Returns null for any other line. */
 export function parseQualifierRecord(line: string): Qualifier | null {
-  const { code, text, place } = parseObject(line) ?? {};
+  const { level, code, text, place } = parseObject(line) ?? {};
   if (typeof code !== 'string' || !isQualifierCode(code) || typeof text !== 'string') return null;
-  return qualifier(code, text, typeof place === 'string' ? place : null);
+  const item = qualifier(code, text, typeof place === 'string' ? place : null);
+  return level === 'hint' ? asHint(item) : item;
 }
 
 /**

@@ -57,7 +57,8 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   if (!parsed.ok) return misused(`${parsed.error}\nRun clusterctl help fault for examples.`);
   for (const hint of repeatedFlagHints(words)) complain(hint);
   const bareShare = bareShareWarning(parsed.value, words);
-  if (bareShare !== null) await warnTest(bareShare);
+  if (bareShare !== null && process.env[runVariable]) return misused(bareShare.text);
+  if (bareShare !== null) warn(bareShare);
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
   const asked = askTarget(target.value, { command: 'fault', fault: parsed.value, words });

@@ -40,7 +40,6 @@ interface Commands {
   readonly log: Named;
   readonly 'last-lines': object;
   readonly summary: object;
-  readonly warn: { readonly code: 'dropped-option'; readonly text: string };
   readonly cancel: { readonly id?: string };
   readonly close: object;
 }
@@ -109,7 +108,6 @@ const commands: { readonly [C in keyof Commands]: Required<Fields<Commands[C]>> 
   log: { name: anyText },
   'last-lines': {},
   summary: {},
-  warn: { code: oneOf(['dropped-option']), text: anyText },
   cancel: { id: text },
   close: {},
 };

@@ -1,4 +1,3 @@
-import { qualifier } from '../../base/qualifier.ts';
 import { ClusterError, type ClusterErrorCode, type Fault } from '../../library/api.ts';
 import { openCluster } from '../../library/open-cluster.ts';
 import type { BlockStart, RunningCluster } from '../../library/running-cluster.ts';
@@ -102,8 +101,6 @@ export class Session {
         return lastLines(this.#cluster);
       case 'summary':
         return this.#cluster.summary();
-      case 'warn':
-        return this.#cluster.qualify(qualifier(fields.code, fields.text));
       case 'cancel':
         if (--this.#pendingCancels === 0) this.#cancelled = new AbortController();
         return fields.id;
@@ -114,10 +111,6 @@ export class Session {
 
   async #fault(line: string): Promise<object> {
     const { fault, ...reply } = await this.#cluster.executeLine(line);
-    if (reply.hint !== undefined)
-      this.#cluster.qualify(qualifier('no-effect-yet', `${line} has shown no effect yet: ${reply.hint}`), {
-        isReleased: true,
-      });
     if (fault !== null) this.#faults.set(fault.id, { fault, start: await this.#cluster.beginDuring(fault) });
     return {
       id: fault?.id ?? '',

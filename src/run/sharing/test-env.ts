@@ -7,6 +7,7 @@ import { testEndpointsVariable } from '../../etcd/member-endpoint.ts';
 import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
+import { loopbackExceptions } from '../loopback-proxy.ts';
 import type { RunPlan } from '../plan.ts';
 import { processSettings } from '../process-settings.ts';
 import { sharesAllData } from './consent.ts';
@@ -30,6 +31,7 @@ export function commandEnv(
   const endpoints = defaultEndpointsOf(all, around.etcdctl);
   return {
     ...env,
+    ...loopbackExceptions(env),
     ...testFlagsEnv(plan.options),
     ...etcdctlEnv(env, endpoints, all, around, (variable) => isOfService(variable, plan.services)),
   };
@@ -89,7 +91,7 @@ export function withTestEnv(
       ),
     );
 
-  const env = { ...process.env, ...testFlagsEnv(options), ...added };
+  const env = { ...process.env, ...testFlagsEnv(options), ...loopbackExceptions(process.env), ...added };
   return { ...process, env, ...(process.readyEnv && { readyEnv: followingEndpoints(env, process.readyEnv) }) };
 }
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { TestJudge } from '../../../src/chaos/runner/test-judge.ts';
+import type { Relay } from '../../../src/faults/links/relay.ts';
 import { FakeCluster, faultsOf } from './clusters/fake-cluster.ts';
 
 it.each([
@@ -16,4 +17,17 @@ it.each([
 
   const codesAtEnd = async () => (await cluster.clock.run(judge.judge({ type: 'ended' }))).map(({ code }) => code);
   expect([await codesAtEnd(), await codesAtEnd()]).toEqual([codes, []]);
+});
+
+it('a connection that the tap has missed spoils a cut that has had an effect', async () => {
+  const cluster = new FakeCluster();
+  const missedAmong = (names: readonly string[]) => (names.includes('b') ? 'missed a connection of b' : null);
+  const relay = { ownServers: [], hasContactSince: async () => true, missedAmong } as unknown as Relay;
+  const run = { ...cluster.run, relay, application: undefined, onExit: () => () => {}, listen() {} };
+  const judge = new TestJudge(run, cluster.clock, '');
+  for (const fault of faultsOf('partition --isolate b', cluster.participants)) {
+    cluster.emit({ type: 'fault-injected', atMs: 0, fault });
+    cluster.emit({ type: 'fault-effective', atMs: 0, id: fault.id, afterMs: 0 });
+  }
+  expect(await cluster.clock.run(judge.judge({ type: 'ended' }))).toMatchObject([{ code: 'partial-fault' }]);
 });

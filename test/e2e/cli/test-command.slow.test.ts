@@ -47,7 +47,7 @@ it('fails at a crash, but not at a fault, a stop or a task', async () => {
     ...['web', 'db', 'idle'].map((name) => `${name}: exec sleep 1000`),
   ];
   writeFileSync(join(place.cwd, 'Procfile'), entries.join('\n'));
-  const commands = ['fault kill web', 'stop db', 'wait --for exit worker task'];
+  const commands = ['wait --for exit worker task', 'fault kill web', 'stop db'];
   const run = test('--', ['touch go', ...commands.map((words) => `${place.installation.bin} ${words}`)].join(' && '));
 
   expect((await run.ended).code).toBe(1);

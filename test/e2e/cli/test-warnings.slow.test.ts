@@ -87,12 +87,14 @@ it("a failed start prints the other processes' last lines, and no password", asy
 describe('a command within a test', () => {
   it('adds the warnings about its fault to the list, and prints any other warning as a hint', async () => {
     write({ Procfile: 'web: MODE=a exec sleep 1000' });
-    const faults = ['throttle web 0.5 --for 100ms', 'restart web --env MODE=b'].map((words) => `${bin} fault ${words}`);
+    // The cause of `bare-share` is an error in a test.
+    const faults = [`! ${bin} fault throttle web 0.5 --for 100ms`, `${bin} fault restart web --env MODE=b`];
     const { stderr } = await clusterctl(3, `test ${strict}`, [...faults, `${bin} version --tls`].join(' && '));
 
-    expect(stderr.match(/warning: .{15}/g)).toEqual(['warning: 0.5 is taken as', 'warning: --env MODE has ']);
+    expect(stderr.match(/warning: .{15}/g)).toEqual(['warning: --env MODE has ']);
+    expect(stderr).toContain('clusterctl: 0.5 is taken as');
     expect(stderr).toContain('hint: --tls has no effect on version');
-    expect(stderr).toMatch(/--accept-warnings bare-share,partial-fault\n$/);
+    expect(stderr).toMatch(/--accept-warnings partial-fault\n$/);
   });
 
   it('does not go on if its warning ends the test', async () => {
@@ -103,14 +105,13 @@ describe('a command within a test', () => {
   });
 });
 
-it('an unused flag is a warning outside a test, and a hint in the list of a test', async () => {
+it('an unused flag is a warning outside a test, and an error in a test, where an unused setting is a hint', async () => {
   write({ '.goreman': 'args: [a]', 's.yaml': 'cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ wait: 1ms }]' });
   expect((await clusterctl(0, 'check --tls')).stderr.match(/warning: /g)).toHaveLength(2);
-  expect((await clusterctl(0, `test ${strict} --tui true`)).stderr.match(/\b(?:warning|hint):/g)).toEqual([
-    'hint:',
-    'hint:',
-  ]);
-  expect(codesIn(await clusterctl(0, `chaos run s.yaml ${strict} --tls --json`))).toEqual(['ignored-flag']);
+  expect((await clusterctl(2, 'test --tui touch ran')).stderr).toContain('--tui has no effect on test: remove it');
+  expect(exists('ran')).toBe(false);
+  await clusterctl(2, 'chaos run s.yaml --tls');
+  expect((await clusterctl(0, 'test true')).stderr).toMatch(/^clusterctl: .goreman:1:1: hint: /); // ignored-flag
 });
 
 it('a report that cannot be written is the hint incomplete-evidence, and an empty data folder a warning', async () => {

@@ -132,7 +132,10 @@ it('a script that calls etcd by its path is refused before a dependent process o
   await developBehindScript(join(root, 'dist/shims/etcd'));
   await succeed('clusterctl stop');
   write('Procfile', 'db: sh db.sh\nmigrate: touch ran');
-  write('clusterctl.yaml', `processes: { db: { etcd: { endpoint: "${url}" } }, migrate: { dependsOn: [db] } }`);
+  write(
+    'clusterctl.yaml',
+    `processes: { db: { etcd: { endpoint: "${url}" } }, migrate: { dependsOn: [db], ready: finished } }`,
+  );
   await expectRefusal('clusterctl test touch ran', 'was not known until etcd had opened it');
 
   rmSync(join(cwd, 'data'), { recursive: true });

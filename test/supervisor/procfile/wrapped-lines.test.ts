@@ -21,19 +21,19 @@ describe('the rest of a wrapped command', () => {
   ])('is not run %s', (_, text, line) => {
     const { names, said } = read(`${text}b: true\n`);
     expect(names).toEqual(['a', 'b']);
-    expect(said).toEqual([expect.stringMatching(`^Procfile:${line}:\\d: warning: ignored: .*${noContinuation}`)]);
+    expect(said).toEqual([expect.stringMatching(`^Procfile:${line}:\\d: hint: ignored: .*${noContinuation}`)]);
   });
 
   it('is not taken for an entry where the colon after the name is missing', () => {
     expect(read('web echo http://localhost/\nb: true\n')).toEqual({
       names: ['b'],
-      said: [expect.stringContaining('Procfile:1:1: warning: ignored: no `:` after a name')],
+      said: [expect.stringContaining('Procfile:1:1: hint: ignored: no `:` after a name')],
     });
   });
 
   it('leaves entries alone that are indented, or have a blank in their name', () => {
     expect(read('a: x &\n  b: y\nc:z\n')).toEqual({ names: ['a', 'b', 'c'], said: [] });
-    expect(read('a: x\nmy app: y\n')).toEqual({ names: ['a', 'my app'], said: [expect.stringContaining('warning')] });
+    expect(read('a: x\nmy app: y\n')).toEqual({ names: ['a', 'my app'], said: [expect.stringContaining('hint')] });
   });
 });
 

@@ -109,6 +109,8 @@ export class CutWatch implements Check {
     this.#context.qualify(
       'partial-fault',
       `a member of ${cluster} does not use its own address for a peer, so faults can hit the wrong links: resolve peers by id from CLUSTERCTL_PORT_NAME, or use the tap, which needs Linux`,
+      undefined,
+      'hint',
     );
   }
 }

@@ -93,6 +93,10 @@ export class Crashes {
   readonly #fatal = new AbortController();
   /** The processes that were running when the steps began, and are not declared as tasks. */
   #services: readonly SupervisedProcess[] = [];
+  /** After `learnTasks`, the processes that have exited with 0 before the first fault. */
+  #tasks: Set<SupervisedProcess> | null = null;
+  /** Those among `#tasks` that are not declared as tasks, until they are reported. */
+  readonly #earlyExits = new Set<SupervisedProcess>();
   readonly #judged = new AbortController();
   readonly #clock: Clock;
   readonly #timeline: FaultTimeline;
@@ -115,11 +119,41 @@ export class Crashes {
     run.onExit((process, exit) => {
       const isMember = process.spec.endpoint !== null;
       // A member exits with 0 when a step removes it from the cluster. The application is never a task.
-      const isService = process === run.application || this.#services.includes(process);
+      if (!isMember && exit.code === 0 && this.#isEarlyExit(process)) return;
+      const isService = process === run.application || this.#isService(process);
       const isOrderly = isMember ? exit.code === 0 : !isService && isDone(process.spec, exit);
       if (process.state.type === 'running' && !isOrderly && !this.#judged.signal.aborted)
         this.#crashes.push(this.#crashOf(process, exit));
     });
+  }
+
+  /**
+   * For a test without a first step, in place of `start`: a process is a task if it exits with 0 before the first
+   * fault, and otherwise a service.
+   */
+  learnTasks(): void {
+    this.#tasks = new Set(this.#run.supervisor.processes.filter(({ isDown, starts }) => isDown && starts > 0));
+  }
+
+  /** Returns the names of the undeclared tasks that have exited since the last call, and stay down. */
+  takeEarlyExits(): readonly string[] {
+    const names = [...this.#earlyExits].filter(({ isDown }) => isDown).map(({ spec }) => spec.name);
+    this.#earlyExits.clear();
+    return names;
+  }
+
+  /** Notes an exit with 0. Returns true if the exit shows that the process is a task, and needs no judgement. */
+  #isEarlyExit(process: SupervisedProcess): boolean {
+    if (this.#tasks === null || this.#timeline.records.length > 0 || process.state.type !== 'running') return false;
+    if (this.#isService(process)) this.#earlyExits.add(process);
+    this.#tasks.add(process);
+    // `restarts` recognises a periodic job with a ready check by this exit.
+    return process.spec.ready.type === 'started' || process.spec.restart.when !== 'always';
+  }
+
+  #isService(process: SupervisedProcess): boolean {
+    if (this.#tasks === null) return this.#services.includes(process);
+    return process.spec.ready.type !== 'finished' && process.spec.isManual !== true && !this.#tasks.has(process);
   }
 
   /**

@@ -3,7 +3,7 @@
  * policy has brought the process back, unless the process keeps crashing.
  */
 import type { Clock } from '../../../base/ports.ts';
-import { asHint, type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { asHint, type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import type { Span } from '../../result/result.ts';
 import { pause } from '../waits.ts';
 import { crashGraceMs, isCrashLoop, stabilityPollMs, stabilityTimeoutMs } from './crash-loop.ts';
@@ -29,19 +29,16 @@ export interface TestEnd {
  * 0 before the first fault is only a hint, because the process is probably a task.
  */
 export async function crashesOfTest(
-  crashes: Pick<Crashes, 'restarts' | 'takeChecks'>,
+  crashes: Pick<Crashes, 'restarts' | 'takeChecks' | 'takeEarlyExits'>,
   end: TestEnd,
 ): Promise<readonly Qualifier[]> {
   const looping = await loopingProcesses(crashes, end);
-  return (await crashes.takeChecks()).flatMap(({ outcome, subject = '', detail, when }) => {
-    if (outcome !== 'failed')
-      return looping.includes(subject)
-        ? qualifier('crash', `${subject} keeps crashing without a fault: ${detail}`)
-        : [];
-    const isTask =
-      detail.includes(taskAdvice) && end.faults().every(({ fromMs }) => when !== undefined && when.fromMs < fromMs);
-    return isTask ? asHint(qualifier('crash', detail)) : qualifier('crash', detail);
+  const failures = (await crashes.takeChecks()).flatMap(({ outcome, subject = '', detail }) => {
+    if (outcome === 'failed') return detail;
+    return looping.includes(subject) ? `${subject} keeps crashing without a fault: ${detail}` : [];
   });
+  const early = crashes.takeEarlyExits().map((name) => `${name} exited with code 0 before any fault: ${taskAdvice}`);
+  return [...qualifiersOf('crash', failures), ...qualifiersOf('crash', early).map(asHint)];
 }
 
 async function loopingProcesses(

@@ -16,7 +16,7 @@ import { pause } from '../waits.ts';
 const sampleMs = 25;
 
 export interface RelayedRun extends Pick<Run, 'participants'> {
-  readonly relay: Pick<Relay, 'ownServers' | 'hasContactSince'> | null;
+  readonly relay: Pick<Relay, 'ownServers' | 'hasContactSince' | 'missedAmong'> | null;
 }
 
 interface Cut {

@@ -23,7 +23,7 @@ async function judged({ exits, hasFault, restarts = true, code = 1, awaitsRestar
     spec: {
       name: 'app',
       endpoint: null,
-      ready: { type: code === 0 ? 'port' : 'started' },
+      ready: { type: code === 0 && restarts ? 'port' : 'started' },
       restart: { when: 'always' },
     },
     state: { type: 'running' } as object,
@@ -51,7 +51,11 @@ async function judged({ exits, hasFault, restarts = true, code = 1, awaitsRestar
     },
   };
   const judge = new TestJudge(run, clock, 'see the log');
-  for (const seconds of exits) clock.after(1_000 * seconds, () => onExit(process, { code, signal: null }));
+  for (const seconds of exits)
+    clock.after(1_000 * seconds, () => {
+      onExit(process, { code, signal: null });
+      app.isDown = !restarts;
+    });
   if (hasFault) {
     clock.after(1_000, () => cluster.inject('kill a'));
     clock.after(3_000, () => cluster.heal());
@@ -59,14 +63,11 @@ async function judged({ exits, hasFault, restarts = true, code = 1, awaitsRestar
 
   await clock.advance(5_000);
   const warnings = await clock.run(judge.judge({ type: 'ended', awaitsRestarts }));
-  return [
-    warnings.map(({ level, code, text }) => `${level === 'hint' ? level : code}: ${text.split(':')[0]}`),
-    Math.round(clock.now() / 1_000) - 5,
-  ];
+  return [warnings.map(({ level, text }) => `${level}: ${text.split(':')[0]}`), Math.round(clock.now() / 1_000) - 5];
 }
 
 const everySecond = (from: number, to: number) => Array.from({ length: to - from }, (_, at) => from + at + 0.1);
-const loop = ['crash: app keeps crashing without a fault'];
+const loop = ['warning: app keeps crashing without a fault'];
 
 it.each<[string, Test, readonly string[], number]>([
   ['exits under a fault, and is restarted', { exits: [1.5, 2.5], hasFault: true, awaitsRestarts: true }, [], 0],
@@ -79,21 +80,22 @@ it.each<[string, Test, readonly string[], number]>([
   [
     'exits under a fault, and is not restarted',
     { exits: [2], hasFault: true, restarts: false, awaitsRestarts: true },
-    ['crash: app exited with code 1 before the end (see the log)'],
+    ['warning: app exited with code 1 before the end (see the log)'],
     0,
   ],
   [
     'exits with 0 before the first fault',
-    { exits: [0.5], hasFault: true, restarts: false, code: 0, awaitsRestarts: true },
-    ['hint: app exited with code 0 before the end (a task needs ready'],
+    { exits: [0.5], code: 0, hasFault: true, restarts: false, awaitsRestarts: true },
+    ['hint: app exited with code 0 before any fault'],
     0,
   ],
   [
-    'exits with 0 after a fault',
-    { exits: [4], hasFault: true, restarts: false, code: 0, awaitsRestarts: true },
-    ['crash: app exited with code 0 before the end (a task needs ready'],
+    'exits with 0 under a fault',
+    { exits: [2], code: 0, hasFault: true, restarts: false, awaitsRestarts: true },
+    [expect.stringMatching(/^warning: app exited with code 0 /)],
     0,
   ],
+  ['is a periodic job', { exits: everySecond(0, 99), code: 0, hasFault: true, awaitsRestarts: true }, [], 0],
 ])('an application that %s', async (_, test, warnings, waitedSeconds) => {
   expect(await judged(test)).toEqual([warnings, waitedSeconds]);
 });
