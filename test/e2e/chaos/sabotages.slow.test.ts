@@ -109,6 +109,23 @@ settle: 0s`,
     context.expect(await run()).toMatch(/lost.* set \+e.*exit [13]$/s);
   });
 
+  it.runIf(process.platform === 'linux')('a cut that a unix socket bypasses is no pass', async (context) => {
+    const files = {
+      Procfile: 'db: node db.cjs\nweb: node web.cjs\n',
+      'clusterctl.yaml': 'processes: { db: { ready: port }, web: { ready: { log: connected }, dependsOn: [db] } }',
+      'db.cjs': `const serve = () => require('net').createServer((socket) => socket.on('error', () => {}).pipe(socket));
+        serve().listen('db.sock', () => serve().listen(process.env.PORT, '127.0.0.1'));`,
+      'web.cjs': `const { connect } = require('net');
+        const tcp = connect(process.env.CLUSTERCTL_PORT_DB, '127.0.0.1').on('error', () => {});
+        tcp.once('data', () => connect('db.sock', () => console.log('connected')).on('error', () => {})).resume();
+        setInterval(() => tcp.write('ping'), 50);`,
+    };
+    const { run } = scenarioFolder(context, files, 'settle: 0s\nsteps: [{ fault: partition --link web=db, for: 1s }]');
+    context
+      .expect(await run())
+      .toMatch(/Cause: warning partial-fault: s.yaml:3: web still reaches db at the unix socket.*exit 3$/s);
+  });
+
   it('a failed etcdctl in the setup fails the run, and skips the steps', async (context) => {
     const { chaos, read } = chaosProject(context, {
       's.yaml': `cluster: { members: 1 }
