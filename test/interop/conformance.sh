@@ -25,7 +25,7 @@ if [ ! -x "$binary" ] || [ ! -d "$module" ]; then
 fi
 mkdir -p "$work/bin" "$work/tests"
 # The tests give a member only the variables that they set themselves.
-printf '#!/bin/sh\nexport CLUSTERCTL_RECOVERY=%q\nexec %q --etcd-version %q "$@"\n' "${CLUSTERCTL_RECOVERY:-fast}" "$root/dist/shims/etcd" "$release" > "$work/bin/etcd"
+printf '#!/bin/sh\nexec %q --etcd-version %q "$@"\n' "$root/dist/shims/etcd" "$release" > "$work/bin/etcd"
 chmod +x "$work/bin/etcd"
 for tool in etcdctl etcdutl; do ln -s "$real/$tool$suffix" "$work/bin/$tool"; done
 cp -r "$module/fixtures" "$work/tests/"
