@@ -17,6 +17,9 @@ inputs:
   evidence:
     description: The folder that gets the evidence
     default: chaos-evidence
+  data:
+    description: With true, the evidence of a failed scenario also has its data directories, which are raw and may hold secrets.
+    default: 'false'
   artifact:
     description: The name under which the evidence is uploaded. Jobs of one workflow need different names. Empty uploads nothing.
     default: chaos-evidence
@@ -37,6 +40,7 @@ runs:
         CHAOS_EXPLORE: ${{ inputs.explore }}
         CHAOS_FLAGS: ${{ inputs.flags }}
         CHAOS_EVIDENCE: ${{ inputs.evidence }}
+        CHAOS_DATA: ${{ inputs.data }}
         CLUSTERCTL: ${{ inputs.clusterctl }}
       # Without quotes, the shell finds the files that patterns mean.
       run: |

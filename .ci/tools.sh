@@ -24,6 +24,8 @@ tools() {
   apt ruby-foreman || return
   # Other versions format the C helpers differently.
   apt clang-format-14 || return
+  # The pages of reports are measured in this browser.
+  apt chromium || return
   # This packs the wheel.
   apt zip || return
   # The client libraries for Python and Java are installed with pip and Maven.

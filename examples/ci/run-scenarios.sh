@@ -7,6 +7,7 @@
 # CLUSTERCTL       the program (default: clusterctl)
 # CHAOS_EVIDENCE   the folder that gets the evidence (default: chaos-evidence); its junit.xml has the results of all scenarios
 # CHAOS_FLAGS      more flags for `clusterctl chaos run`, such as `--repeat 3`
+# CHAOS_DATA       true also keeps the data directories of a failed scenario, which are raw and may hold secrets
 # CHAOS_EXPLORE    a time such as 10m: `clusterctl chaos explore` searches so long instead, and writes its scenarios into the evidence
 # On GitHub, the summaries of this run go to the page of the job. SIGTERM and SIGINT are passed on, so a cancelled job ends with its report.
 set -u
@@ -15,8 +16,10 @@ mkdir -p "$evidence" || exit
 
 if [ -n "${CHAOS_EXPLORE:-}" ]; then
   set -- explore "$@" --for "$CHAOS_EXPLORE" --out "$evidence/found"
-else
+elif [ "${CHAOS_DATA:-}" = true ]; then
   set -- run "$@"
+else
+  set -- run "$@" --discard-data
 fi
 
 # The evidence may have summaries of an earlier run, which are older than this file.

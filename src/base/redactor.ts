@@ -13,7 +13,7 @@ const prefixLengthMin = 4;
 const lineLengthMin = 16;
 /** Programs act on these fields, which have enumerated values, paths and addresses, and never quote the application. */
 const verbatimKeys = new Set(
-  'action code evidence file finding flags kind level outcome phase severity startedAt state topology type until'.split(
+  'action code evidence file finding flags folder kind level outcome phase severity startedAt state topology type until'.split(
     ' ',
   ),
 );
@@ -29,9 +29,13 @@ export class Redactor {
 
   /** Masks the secrets, also one that an ellipsis has cut short, and whatever looks like a password. */
   text(text: string): string {
-    const masked = this.forms.reduce((rest, form) => rest.replaceAll(form, mask), text);
-    const parts = masked.split(/(\u2026|\.{3}(?!\.))/);
+    const parts = this.values(text).split(/(\u2026|\.{3}(?!\.))/);
     return maskPasswords(parts.map((part, at) => (at < parts.length - 1 ? this.#maskEnd(part) : part)).join(''));
+  }
+
+  /** Masks only the secrets themselves, in a text whose syntax or numbered masks must stay. */
+  values(text: string): string {
+    return this.forms.reduce((rest, form) => rest.replaceAll(form, mask), text);
   }
 
   /** Returns a copy of JSON-like data with all its strings masked. */

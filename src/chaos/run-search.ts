@@ -19,7 +19,7 @@ import { type EngineListener, SearchEngine } from './search/engine.ts';
 import type { Ran } from './search/lab.ts';
 import { breaksGuarantee, learn, protectData, refuseUndeclared, runInTurn } from './search/learn.ts';
 import type { Phase } from './search/phase.ts';
-import { ProcessLab } from './search/process-lab.ts';
+import { ProcessLab, unwrittenFlags } from './search/process-lab.ts';
 import { gapsOf, reachBlockers, reachOf, sharedServers, unusedServices } from './search/reach.ts';
 import { detailLines, updateLines } from './search/report.ts';
 import { type Exploration, learnedText, qualifierFields } from './search/result.ts';
@@ -35,6 +35,9 @@ import { groupsOf } from './topology.ts';
 
 /** Among equals, the first phase has the first job. */
 const kinds: readonly PhaseKind[] = [databaseKind, raceKind, callKind, powerKind, faultKind];
+
+const otherFaultsText =
+  'Kills, pauses and slow or cut links were not tried: for those, search from a file without explore.only, such as that of chaos init --action.';
 
 /** The error has the problems in the key `explore`, which only a first run reveals. */
 export async function runSearch(request: SearchRequest): Promise<Result<Redacted<Exploration>, readonly Complaint[]>> {
@@ -132,11 +135,10 @@ async function runEngine(search: Search): Promise<Exploration> {
   const unused = unusedServices(request.subject.scenario, topology).map((name) =>
     qualifier('caveat', `unchecked: ${name}, because no connection to it was seen`),
   );
+  search.lab.keepTrials([...verdict.findings, ...verdict.trials].map(({ evidence }) => evidence));
   const sweeps = phases.filter((phase) => phase.type === 'live');
   const others =
-    sweeps.length === phases.length || request.subject.scenario.explore.isOfActions
-      ? ['Other kinds of faults were not tried.']
-      : [];
+    sweeps.length === phases.length || request.subject.scenario.explore.isOfActions ? [otherFaultsText] : [];
   return {
     ...start,
     ...verdict,
@@ -212,11 +214,14 @@ function listenerOf(
 }
 
 /** Returns the result of a search that ends with its first run. */
-function startOf(first: Ran | null, { subject, seed, policy }: SearchRequest, lab: ProcessLab): Exploration {
+function startOf(first: Ran | null, { subject, seed, policy, command }: SearchRequest, lab: ProcessLab): Exploration {
   const { name } = subject.scenario;
   const empty = {
     version: 1,
     name,
+    command,
+    folder: process.cwd(),
+    flags: unwrittenFlags(subject),
     project: projectOf(subject),
     seed,
     extent: { planned: 0, tried: 0, essential: 0, essentialTried: 0 },

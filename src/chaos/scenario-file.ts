@@ -2,14 +2,17 @@
 
 import { writeFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
+import { parseDocument } from 'yaml';
 import { formatProblem } from '../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { errnoText } from '../base/go/errno.ts';
 import type { Qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { hasPasswords, passwordsSourceOf, withoutPasswords, withPasswords } from './evidence/scenario-copy.ts';
+import { shellWord } from '../base/shell-word.ts';
+import { earlyValueOf, hasPasswords, withoutPasswords, withPasswords } from './evidence/scenario-copy.ts';
 import { parseScenario } from './scenario/parse.ts';
 import type { Scenario } from './scenario/scenario.ts';
+import { rerunHeading } from './scenario/search-heading.ts';
 
 export interface ScenarioFile {
   readonly file: string;
@@ -30,14 +33,39 @@ export function readScenarioFile(file: string): Result<ScenarioFile, readonly st
 
 /** Writes a scenario that is derived from `origin`, and refers to it for its passwords. Throws if the file exists. */
 export function writeDerivedScenario(file: string, text: string, origin: Omit<ScenarioFile, 'scenario'>): void {
-  const source = relative(dirname(file), passwordsFileOf(origin.file, origin.text) ?? origin.file);
-  const reference = hasPasswords(text) ? `passwordsFrom: ${JSON.stringify(source)}\n` : '';
-  writeFileSync(file, withoutPasswords(text) + reference, { flag: 'wx' });
+  writeFileSync(file, derivedText(file, text, origin), { flag: 'wx' });
+}
+
+/** Returns the text that `writeDerivedScenario` writes. */
+export function derivedText(file: string, text: string, origin: Omit<ScenarioFile, 'scenario'>): string {
+  const source = relative(baseOf(file, text), passwordsFileOf(origin.file, origin.text) ?? origin.file);
+  return withoutPasswords(text) + (hasPasswords(text) ? `passwordsFrom: ${JSON.stringify(source)}\n` : '');
+}
+
+/** Returns the text of a found scenario for the path `copy`, with paths that are relative to the working folder. Throws if the file cannot be read. */
+export function portableCopy(file: string, copy: string): string {
+  const { text } = readTextFile(file, yamlBytesMax);
+  const document = parseDocument(
+    text.replaceAll(rerunHeading + shellWord(file), () => rerunHeading + shellWord(copy)),
+    {
+      schema: 'failsafe',
+    },
+  );
+  const passwords = passwordsFileOf(file, text);
+  document.set('cwd', relative('', resolve(baseOf(file, text), earlyValueOf(text, 'cwd') ?? '.')) || '.');
+  if (passwords !== undefined) document.set('passwordsFrom', relative('', passwords));
+  document.set('relativeTo', 'command');
+  return document.toString({ lineWidth: 0 });
+}
+
+/** Returns the folder to which `cwd` and `passwordsFrom` are relative. */
+function baseOf(file: string, text: string): string {
+  return earlyValueOf(text, 'relativeTo') === 'command' ? '.' : dirname(file);
 }
 
 function passwordsFileOf(file: string, text: string): string | undefined {
-  const source = passwordsSourceOf(text);
-  return source === undefined ? undefined : resolve(dirname(file), source);
+  const source = earlyValueOf(text, 'passwordsFrom');
+  return source === undefined ? undefined : resolve(baseOf(file, text), source);
 }
 
 function restorePasswords(file: string, text: string): Result<string, readonly string[]> {

@@ -104,7 +104,7 @@ export class ChaosScreen {
     const story = failureStory(result);
     if (story === null) return;
     this.#print(`\n${this.#coloured('failed', 'Failure:')} ${oneLine(story.title)}`);
-    for (const line of [...storyLines(story, result), `repeat it: ${rerunCommand(result)}`])
+    for (const line of [...storyLines(story, result), `repeat it: ${rerunCommand(result)}`, `  in ${result.folder}`])
       this.#print(`  ${plainText(line)}`);
   }
 

@@ -60,6 +60,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   const { keptIn, screen, interrupted } = options;
   let folder = '';
   let isKept = keptIn !== null;
+  const page = { isOfSearch: options.isTrial === true };
   const reasons: string[] = [];
   const qualifiers = [...(file.qualifiers ?? [])];
   let hasWarnedOfEnd = false;
@@ -90,7 +91,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       report(`${folder} has files that are not from an earlier run: ${others.join(', ')}: choose another --report`);
       return { type: 'usage', result: noVerdict() };
     }
-    writeFileSync(join(folder, 'scenario.yaml'), withoutPasswords(file.text));
+    writeFileSync(join(folder, 'scenario.yaml'), redactor.values(withoutPasswords(file.text)));
     screen.open(file.file, options.seed);
     const { seed, flags, failsFast, lingerMs, discardsData } = options;
     const request = { scenario: file.scenario, file: file.file, seed, flags, folder, isTemporary: keptIn === null };
@@ -118,14 +119,14 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     if (await isSlowToStop(running, interrupted)) {
       const interim = known ?? noVerdict('interrupted');
       options.onInterimResult?.(interim);
-      if (keptIn !== null) await writeEvidence(interim, folder).catch(evidenceIsMissing);
+      if (keptIn !== null) await writeEvidence(interim, folder, page).catch(evidenceIsMissing);
     }
     const run = await running;
     if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
     const seen = interrupted.aborted ? known : undefined;
     const result = withQualifiers(run.ok ? run.value : redactor.redact(withSeen(noVerdict(), seen)));
     isKept ||= result.outcome === 'failed';
-    if (run.ok || isKept) await writeEvidence(result, folder).catch(evidenceIsMissing);
+    if (run.ok || isKept) await writeEvidence(result, folder, page).catch(evidenceIsMissing);
     if (!run.ok && result.outcome === 'failed') screen.close(result, folder);
     // What an interrupted run warns of, such as a missing member, is not healed.
     if (!run.ok) return { type: hasWarnedOfEnd ? 'failed' : run.error, result };
@@ -175,5 +176,6 @@ function withoutVerdict(
     etcd: { program: programOf({ scenario, flags }), version: 'unknown' },
     checks: [judge(inconclusive('run', reasons.join('; ')))],
     flags: flagWords(flags),
+    folder: process.cwd(),
   };
 }

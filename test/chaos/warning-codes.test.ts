@@ -60,7 +60,16 @@ const entryPoints: Record<EntryPoint, (item: Qualifier, policy: WarningPolicy) =
   },
   search(item, policy) {
     const verdict = search.verdictWith([trialQualifier(item, 'trial.yaml') ?? []].flat(), policy);
-    const start = { version: 1, name: '', project: '', seed: 1, learned: '' } as const;
+    const start = {
+      version: 1,
+      name: '',
+      project: '',
+      command: '',
+      folder: '',
+      flags: [],
+      seed: 1,
+      learned: '',
+    } as const;
     return [verdict.outcome === 'passed', explorationMarkdown({ ...start, ...verdict })];
   },
   trial: (item, policy) => entryPoints.search(item, policy),

@@ -10,8 +10,6 @@ import { html, type Markup } from './markup.ts';
 interface Row extends Pick<SequenceCall, 'caller' | 'server'> {
   readonly type: 'call' | 'folded' | 'committed' | 'missing' | 'doubled';
   readonly text: string;
-  /** The tooltip, if it says more than the text. */
-  readonly title?: string;
   readonly transaction?: number | undefined;
   readonly call?: SequenceCall;
 }
@@ -40,11 +38,17 @@ export function callDiagram({ action, reported, calls, writes }: CallSequence): 
     return html`<rect x="${xOf(names[leftOf(first)]) - size.box}" y="${top - 3}" width="${width}" height="${bottom - top - 4}" rx="5"/>`;
   });
   const height = yOf(rows.length);
+  const whole = [
+    ...calls.map(titleOf),
+    ...rows.filter(({ type }) => type === 'missing' || type === 'doubled').map(({ text }) => text),
+  ];
+  const isAbridged = whole.some((line) => line.length > textCharsMax || !rows.some(({ text }) => text === line));
   const description = rows.map(({ caller, server, text }) => `${caller} to ${server}: ${text}`).join('; ');
   return html`<figure class="calls" tabindex="0"><svg role="img" aria-label="${description}" width="${xOf(names.at(-1)) + margin}" height="${height}">
 ${boxes}${names.map((name) => html`<text class="name" x="${xOf(name)}" y="16">${name}</text><path class="life" d="M${xOf(name)} 24V${height}"/>`)}
 ${rows.map((row, at) => html`<g class="${row.type}" transform="translate(0 ${yOf(at)})">${drawRow(row, xOf(row.caller), xOf(row.server))}</g>\n`)}</svg>
-<figcaption class="note">${action} ${reported}. Solid arrows are requests, and dashed ones are responses.${boxes.length === 0 ? '' : ' Boxes are transactions.'}</figcaption></figure>`;
+<figcaption class="note">${action} ${reported}. Solid arrows are requests, and dashed ones are responses.${boxes.length === 0 ? '' : ' Boxes are transactions.'}</figcaption></figure>
+${isAbridged ? html`<details><summary>Each call in full</summary><pre>${whole.join('\n')}</pre></details>` : null}`;
 }
 
 /** Folds consecutive reads into one row, and likewise the repetitions of a statement with the reads between them. */
@@ -62,12 +66,12 @@ function callRows(calls: readonly SequenceCall[]): readonly Row[] {
     const { caller, server, transaction, number, committed } = call;
     const place = { caller, server, transaction };
     const skipped = number - (groups[at - 1]?.at(-1)?.number ?? 0) - 1;
-    const title = group.map(titleOf).join('\n');
     const rows: Row[] = [];
     if (skipped > 0) rows.push({ caller, server, type: 'folded', text: `… ${counted(skipped, 'more call')}` });
-    if (call.isRead && !call.fault) rows.push({ ...place, type: 'folded', text: groupText(group), title });
-    else rows.push({ ...place, type: 'call', text: groupText(group), title, call });
-    for (const [, line] of committed?.matchAll(committedLine) ?? [])
+    if (call.isRead && !call.fault) rows.push({ ...place, type: 'folded', text: groupText(group) });
+    else rows.push({ ...place, type: 'call', text: groupText(group), call });
+    const commit = calls.filter((other) => other.committed !== undefined && other.number <= number).length;
+    for (const [, line] of committed === undefined ? [] : `commit ${commit}: ${committed}`.matchAll(committedLine))
       rows.push({ ...place, type: 'committed', text: `✓ ${line}` });
     return rows;
   });
@@ -99,9 +103,9 @@ function differenceRows(writes: WriteComparison): readonly Row[] {
   );
 }
 
-function drawRow({ type, text, title = text, call }: Row, callerX: number, serverX: number): Markup {
+function drawRow({ type, text, call }: Row, callerX: number, serverX: number): Markup {
   const phase = call?.fault?.phase;
-  return html`<title>${title}</title><text x="${Math.min(callerX, serverX) + 10}" y="12" class="${phase ? 'hit' : ''}">${abridged(text, textCharsMax)}</text>
+  return html`<text x="${Math.min(callerX, serverX) + 10}" y="12" class="${phase ? 'hit' : ''}">${abridged(text, textCharsMax)}</text>
 ${call || type === 'missing' ? arrow('request', callerX, serverX, phase === 'request') : null}${call?.hasResponse ? arrow('response', serverX, callerX, phase === 'response') : null}`;
 }
 

@@ -117,13 +117,24 @@ export function earliest(sentences: readonly string[]): readonly string[] {
   return sentences.length > 3 ? [...sentences.slice(0, 2), `and ${sentences.length - 2} more after these`] : sentences;
 }
 
+export function excerptLines(excerpts: readonly ProcessOutput[]): readonly string[] {
+  const width = Math.max(0, ...excerpts.map(({ name }) => name.length));
+  return excerpts.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`));
+}
+
 /** Returns the heading for the last lines of a process. */
 export function outputTitle({ name, lines }: ProcessOutput): string {
   return `The last ${lines.length === 1 ? 'line' : `${lines.length} lines`} of ${name}`;
 }
 
 /** Returns the command that runs the same scenario with the same random choices. */
-export function rerunCommand({ file, seed, etcd, flags = [] }: ScenarioResult): string {
+export function rerunCommand({ file, seed, etcd, flags = [], command }: ScenarioResult): string {
+  if (command !== undefined) return command;
   const program = ['bundled', remoteProgram].includes(etcd.program) ? [] : ['--etcd', etcd.program];
   return `clusterctl chaos run ${[file, '--seed', String(seed), ...program, ...flags].map(shellWord).join(' ')}`;
+}
+
+/** Says where such a command works. Completes "Run it again". */
+export function rerunPlace({ folder }: Pick<ScenarioResult, 'folder'>): string {
+  return folder === undefined ? '' : ` in ${folder}, or in that folder of another checkout`;
 }

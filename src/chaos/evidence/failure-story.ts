@@ -43,7 +43,7 @@ export interface FailureStory {
 const operationsMax = 6;
 const axisLinesMax = 15;
 const diskLinesMax = 10;
-const evidenceLinesMax = 18;
+const evidenceLinesMax = 17;
 const othersMax = 5;
 const clausesMax = 8;
 const titleLengthMax = 80;

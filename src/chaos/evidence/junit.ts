@@ -13,7 +13,7 @@ import {
   sinceStart,
 } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
-import { causeNotes, outputTitle, rerunCommand } from './causes.ts';
+import { causeNotes, outputTitle, rerunCommand, rerunPlace } from './causes.ts';
 
 interface TestCase {
   /** Stays the same from run to run, so that CI systems can follow it. */
@@ -71,7 +71,7 @@ function suiteXml(result: ScenarioResult, name: string, index: number): readonly
     '    <properties>',
     ...Object.entries(properties).map(([key, value]) => `      <property${attributesOf({ name: key, value })}/>`),
     '    </properties>',
-    ...cases.map((testCase) => caseXml(name, testCase, rerunCommand(result))),
+    ...cases.map((testCase) => caseXml(name, testCase, `Run it again${rerunPlace(result)}: ${rerunCommand(result)}`)),
     printed === '' ? '    <system-out/>' : `    <system-out>${xmlText(printed)}</system-out>`,
     '    <system-err/>',
     '  </testsuite>',
@@ -109,7 +109,7 @@ function caseXml(suite: string, { name, seconds, outcome, message, details }: Te
   // A check that could not be decided is an error: the test itself did not work out.
   const tag = outcome === 'failed' ? 'failure' : 'error';
   const attributes = attributesOf({ type: outcome, message });
-  const text = [...details, '', `Run it again: ${rerun}`].join('\n');
+  const text = [...details, '', rerun].join('\n');
   return `${open}>\n      <${tag}${attributes}>${xmlText(text)}</${tag}>\n    </testcase>`;
 }
 

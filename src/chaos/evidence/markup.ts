@@ -39,3 +39,8 @@ function markupOf(value: Content): string {
       .replace(/[&<>"']/g, (character) => entities[character] ?? '');
   return value.map(markupOf).join('');
 }
+
+/** Shows the parts of a message that stand between backticks as code. */
+export function withCode(message: string): Markup {
+  return html`${message.split(/`([^`\n]+)`/).map((part, at) => (at % 2 === 0 ? part : html`<code>${part}</code>`))}`;
+}

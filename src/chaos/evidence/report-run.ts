@@ -8,8 +8,12 @@ import { clockText, type TimeScale } from './time-scale.ts';
 
 /** Further faults that are active at the same time are drawn over the others. */
 const faultRowsMax = 6;
+/** The slider names the others. */
+const keyedFaultsMax = 20;
 /** Narrower bands have no room for a word, in percent. */
 const wordMin = 3;
+/** A label that is centred further right would leave the page. */
+const tickPercentMax = 96;
 const chartWidth = 1_000;
 const chartHeight = 100;
 
@@ -28,12 +32,14 @@ export function runFigure(figure: RunFigure): Markup {
   const rows = [
     ...(story === null ? [] : storyRows(story, scale)),
     ...probes.map((probe) => row(probe.name, [...bands(scale, [probe], 'holds'), ...bands(scale, probe.bad, 'found')])),
-    ...(failures.length === 0 ? [] : [row('Failures', bands(scale, failures, 'found'))]),
+    ...(failures.length === 0 ? [] : [row('Failures', bands(scale, failures, 'witness'))]),
     ...(load === null ? [] : [throughputRow(load, scale), latencyRow(load, scale)]),
   ];
   const ticks = scale
     .ticks()
-    .map((ms) => html`<span style="left:${scale.percentOf(scale.fromMs + ms)}%">${clockText(ms)}</span>`);
+    .map((ms) => ({ text: clockText(ms), left: scale.percentOf(scale.fromMs + ms) }))
+    .filter(({ left }) => left <= tickPercentMax)
+    .map(({ text, left }) => html`<span style="left:${left}%">${text}</span>`);
   return html`<figure class="run" role="img" aria-label="${describe(figure)}">
 <div class="gaps">${bands(scale, gaps, 'gap')}</div>
 ${rows}
@@ -43,7 +49,7 @@ ${legend(figure)}`;
 }
 
 function row(label: string, content: Markup | readonly Markup[]): Markup {
-  return html`<div class="row"><span title="${label}">${label}</span><div class="track">${content}</div></div>
+  return html`<div class="row"><span>${label}</span><div class="track">${content}</div></div>
 `;
 }
 
@@ -113,7 +119,7 @@ function throughputRow({ buckets, widthMs }: LoadSeries, scale: TimeScale): Mark
     return `M${first} ${chartHeight}L${points.join('L')}L${last} ${chartHeight}Z`;
   };
   return chart(
-    'Requests a second',
+    'Requests a second, of the scenario’s load',
     [
       { percent: 0, text: String(top) },
       { percent: 100, text: '0' },
@@ -144,7 +150,7 @@ function latencyRow({ buckets, widthMs }: LoadSeries, scale: TimeScale): Markup 
   const powers = Array.from({ length: high - low + 1 }, (_, at) => high - at);
   const lines = powers.map((power) => ({ percent: yOf(10 ** power), text: powerText(power) }));
   return chart(
-    'Latency of answers',
+    'Latency of the load’s requests',
     lines,
     html`<path class="p99" d="${line(({ p99Ms }) => p99Ms)}"/><path class="p50" d="${line(({ p50Ms }) => p50Ms)}"/>`,
   );
@@ -211,7 +217,8 @@ ${hasPaused ? entry('paused', 'is paused') : null}
 ${story === null || story.leaderless.length === 0 ? null : entry('nobody', 'nobody leads')}
 ${probes.length === 0 ? null : entry('holds', 'probe holds')}
 ${probes.some(({ bad }) => bad.length > 0) ? entry('found', 'probe does not hold') : null}
-${failures.length === 0 ? null : entry('found', 'operations of a failed check')}
+${failures.length === 0 ? null : entry('witness', 'operations of a failed check')}
 ${load === null ? null : [entry('calm', 'answered'), entry('lost', 'failed, or no answer'), entry('line mid', 'median latency'), entry('line slow', '99th percentile')]}
+${story?.faults.slice(0, keyedFaultsMax).map(({ id, text }) => html`<li><b>${id}</b> ${text}</li>`) ?? null}
 </ul>`;
 }

@@ -69,7 +69,7 @@ const show=()=>{
   const at=load&&load.buckets[Math.floor((ms-load.fromMs)/load.widthMs)];
   if(at){
     const [ok,failed,open,p50,p99]=at,all=ok+failed+open;
-    told.push(all?ok+' of '+all+' requests answered':'no requests');
+    told.push(all?ok+' of '+all+' requests of the load answered':'no requests of the load');
     if(p50!==null)told.push('median '+p50+' ms, 99th percentile '+p99+' ms');
   }
   output.textContent=told.join(' \\u00b7 ');

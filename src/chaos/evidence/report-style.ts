@@ -8,6 +8,7 @@ export const reportStyle = `
 body{margin:0 auto;padding:2.5rem 1.5rem 4rem;max-width:64rem;background:var(--paper);color:var(--ink);
 font:1rem/1.55 system-ui,-apple-system,"Segoe UI",Roboto,"Helvetica Neue",Arial,sans-serif;overflow-wrap:anywhere}
 h1{margin:0;font-size:1.75rem;line-height:1.25;font-weight:650;letter-spacing:-.01em}
+summary{cursor:pointer;padding:.25rem 0}main>:first-child h2,main>h2:first-child{margin-top:1.25rem}h2+h3{margin-top:0}
 h2{margin:3rem 0 .75rem;font-size:1.15rem;font-weight:650}
 h3{margin:1.75rem 0 .25rem;font-size:1rem;font-weight:650}
 p{margin:.25rem 0}
@@ -29,7 +30,7 @@ figure{margin:1rem 0 0}
 .calls .response path:first-child{stroke-dasharray:4 3}.calls .hit path{stroke:var(--bad);stroke-width:2}
 .run{position:relative;padding:0}
 .row{display:grid;grid-template-columns:var(--label) minmax(0,1fr);align-items:center;min-height:1.6rem}
-.row>span{padding-right:.6rem;color:var(--soft);font-size:.8rem;line-height:1.2;overflow:hidden;text-overflow:ellipsis;white-space:nowrap}
+.row>span{padding-right:.6rem;color:var(--soft);font-size:.8rem;line-height:1.2;}
 .row>small{align-self:end;padding:.7rem 0 .3rem;font-size:.8rem;color:var(--soft);line-height:1}
 .track{position:relative;height:1.1rem}
 .track::before{content:"";position:absolute;inset:50% 0 auto;border-top:1px solid var(--line)}
@@ -39,8 +40,9 @@ figure{margin:1rem 0 0}
 .paused{background:repeating-linear-gradient(90deg,var(--soft) 0 2px,var(--paper) 2px 5px);opacity:.8}
 .runs{background:var(--calm)}.holds{background:var(--good)}.track .runs,.track .holds{top:.4rem;bottom:.4rem}
 .fault{background:var(--fault);color:var(--on-fault);border-radius:.15rem}
-.nobody{background:var(--bad);border-radius:.15rem;top:.3rem!important;bottom:.3rem!important}
-.found{background:var(--bad);min-width:3px!important;border-radius:.15rem}
+.nobody{background:var(--warn);border-radius:.15rem;top:.3rem!important;bottom:.3rem!important}
+.found,.witness{background:var(--bad);min-width:3px!important;border-radius:.15rem}.track .found{box-shadow:-1px 0 var(--paper)}
+.witness{background:var(--ink)}
 .gaps{position:absolute;inset:0 0 1.6rem var(--label);pointer-events:none}
 .gaps i{background:var(--gap)}
 .gaps b{position:absolute;top:0;bottom:0;width:1px;background:var(--ink);opacity:.6}
@@ -49,16 +51,16 @@ figure{margin:1rem 0 0}
 .chart em{position:absolute;right:100%;padding-right:.5rem;font-style:normal;font-size:.7rem;color:var(--soft);line-height:1;white-space:nowrap;transform:translateY(-50%)}
 .chart hr{position:absolute;left:0;right:0;margin:0;border:0;border-top:1px solid var(--line)}
 .chart path{vector-effect:non-scaling-stroke;fill:none;stroke-width:1.5;stroke-linejoin:round;stroke-linecap:round}
-.chart .ok{fill:var(--calm);stroke:none}.chart .lost{fill:var(--bad);stroke:none}
+.chart .ok{fill:var(--calm);stroke:none}.chart .lost{fill:var(--bad);opacity:.55;stroke:none}
 .chart .p50{stroke:var(--lead)}.chart .p99{stroke:var(--soft);stroke-width:1}
 .axis{position:relative;height:1.6rem;font-size:.75rem;color:var(--soft)}
 .axis span{position:absolute;top:.35rem;transform:translateX(-50%);white-space:nowrap}
-.axis span:first-child{transform:none}.axis span:last-child{transform:translateX(-100%)}
+.axis span:first-child{transform:none}
 .key{display:flex;flex-wrap:wrap;gap:.2rem 1.1rem;margin:.6rem 0 0;padding:0;list-style:none;color:var(--soft);font-size:.8rem}
 .key i{display:inline-block;position:relative;top:.1rem;width:1.1rem;height:.75rem;margin-right:.4rem;border-radius:.15rem}
-.key .nobody{top:.1rem!important}.key .line{height:2px;top:-.2rem}.key .calm{background:var(--calm)}.key .lost{background:var(--bad)}.key .mid{background:var(--lead)}.key .slow{background:var(--soft)}
+.key .nobody{top:.1rem!important}.key .line{height:2px;top:-.2rem}.key .calm{background:var(--calm)}.key .lost{background:var(--bad);opacity:.55}.key .mid{background:var(--lead)}.key .slow{background:var(--soft)}
 .moment{margin-top:.75rem}
-.moment input{width:100%;margin:0;accent-color:var(--lead)}
+.moment input{width:calc(100% - var(--label) + 1rem);margin:0 -.5rem 0 calc(var(--label) - .5rem);accent-color:var(--lead)}
 .moment output{display:block;min-height:3em;font-size:.9rem}
 .ops{margin:.75rem 0 0;padding:0;list-style:none;border-top:1px solid var(--line)}
 .ops li{padding:.5rem 0 .6rem;border-bottom:1px solid var(--line)}
@@ -76,9 +78,9 @@ td.time{white-space:nowrap;font-variant-numeric:tabular-nums;color:var(--soft)}
 dl{margin:0}dt .note{font-weight:400}dt{margin-top:.9rem;font-weight:650}dd{margin:.1rem 0 0}
 @media (max-width:40rem){:root{--label:4.6rem}body{padding:1.5rem 1rem 3rem}h1{font-size:1.45rem}h2{margin-top:2.25rem}
 .row>span{font-size:.75rem}.axis span:nth-child(even){display:none}
-thead{position:absolute;clip-path:inset(50%);width:1px;height:1px;overflow:hidden}
-tr{display:grid;grid-template-columns:auto minmax(0,1fr);gap:0 .75rem;padding:.5rem 0;border-bottom:1px solid var(--line)}
-td{border:0;padding:.1rem 0}td.wide{grid-column:1/-1}}
+table:not(.grid) thead{position:absolute;clip-path:inset(50%);width:1px;height:1px;overflow:hidden}
+table:not(.grid) tr{display:grid;grid-template-columns:auto minmax(0,1fr);gap:0 .75rem;padding:.5rem 0;border-bottom:1px solid var(--line)}
+table:not(.grid) td{border:0;padding:.1rem 0}.grid th,.grid td{padding-right:.4rem;font-size:.75rem}td.wide{grid-column:1/-1}}
 @media print{:root{color-scheme:light}body{max-width:none;padding:0;font-size:10pt}*{print-color-adjust:exact;-webkit-print-color-adjust:exact}
 .moment{display:none}figure,li,tr{break-inside:avoid}h2,h3{break-after:avoid}}
 @media (forced-colors:active){.track i,.gaps i,.span i{border:1px solid}}

@@ -18,10 +18,11 @@ import {
 } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
 import { callDiagram } from './call-diagram.ts';
-import { type Cause, causeNotes, causesOf, outputTitle, rerunCommand } from './causes.ts';
+import { type Cause, causeNotes, causesOf, excerptLines, outputTitle, rerunCommand, rerunPlace } from './causes.ts';
 import type { Election } from './elections.ts';
+import { warningsClause } from './headline.ts';
 import type { LoadSeries } from './load-series.ts';
-import { html, type Markup, trusted } from './markup.ts';
+import { html, type Markup, trusted, withCode } from './markup.ts';
 import { runFigure } from './report-run.ts';
 import { momentData, reportScript } from './report-script.ts';
 import { reportStyle } from './report-style.ts';
@@ -34,7 +35,14 @@ const stretchMax = 6;
 /** Longer tables are cut. `result.json` and the recording have everything. */
 const rowsMax = 200;
 
-export interface ReportData {
+export interface PagePlace {
+  /** The page of a search is in the folder above. */
+  readonly isOfSearch?: boolean;
+  /** For one trial of a sweep: the name of the neighbouring folder that has the logs. */
+  readonly sweep?: string;
+}
+
+export interface ReportData extends PagePlace {
   readonly result: ScenarioResult;
   /** Null without a recording. */
   readonly story: Story | null;
@@ -45,7 +53,7 @@ export interface ReportData {
   readonly files: readonly string[];
 }
 
-export function reportHtml({ result, story, elections, load, files }: ReportData): string {
+export function reportHtml({ result, story, elections, load, files, isOfSearch, sweep }: ReportData): string {
   const { name, outcome, checks, startMs, durationMs, probes = [], output = [], qualifiers = [] } = result;
   const excused = wrongAnswerLines(probes);
   const scale = new TimeScale({ fromMs: startMs, toMs: startMs + durationMs });
@@ -64,11 +72,12 @@ export function reportHtml({ result, story, elections, load, files }: ReportData
 </head>
 <body>
 <header>
+${isOfSearch ? html`<p class="note"><a href="../report.html">← the search</a></p>` : null}
 ${heading(result, blamed)}
 </header>
 <main>
-${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, result))}${output.map(lastLines)}${blamed.slice(1).map((check) => failure(check, result))}</section>`}
-${qualifiers.length === 0 ? null : section('warnings', 'Warnings and hints', html`<ul>${qualifiers.map((item) => html`<li>${qualifierLine(item)}</li>`)}</ul>`)}
+${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, result, true))}${blamed.slice(1).map((check) => failure(check, result, false))}</section>`}
+${qualifiers.length === 0 ? null : section('warnings', 'Warnings and hints', html`<ul>${qualifiers.map((item) => html`<li>${withCode(qualifierLine(item))}</li>`)}</ul>`)}
 ${result.checks.flatMap(({ race }, at) => (race ? section(`race-${at}`, 'Race', html`<pre>${raceLines(race).join('\n')}</pre>`) : []))}
 ${result.calls === undefined ? null : section('calls', 'Calls', callDiagram(result.calls))}
 ${
@@ -83,11 +92,13 @@ ${load === null ? null : html`<p class="note">Each point of a chart stands for $
 }
 ${section('checks', 'Checks', checkTable(checks))}
 ${excused.length === 0 ? null : section('excused', 'Excused wrong answers', html`<pre>${excused.join('\n')}</pre>`)}
-${result.steps.length === 0 ? null : section('steps', 'Steps', stepTable(result.steps, startMs))}
+${result.steps.length === 0 ? null : section('steps', 'Steps', stepTable([...result.steps, ...finalHeal(result)], startMs))}
 ${story === null || story.faults.length === 0 || result.steps.length > 0 ? null : section('faults', 'Faults', faultTable(story.faults, startMs))}
 ${elections.length === 0 ? null : section('elections', 'Elections', electionList(elections, Date.parse(result.startedAt)))}
-<section aria-labelledby="again"><h2 id="again">Run it again</h2>
-<pre>${rerunCommand(result)}</pre>
+${blamed.length > 0 ? null : section('again', 'Run it again', rerun(result))}
+<section aria-labelledby="files"><h2 id="files">Logs and files</h2>
+${output.map(lastLines)}
+${sweep === undefined ? null : html`<p class="note">The whole logs are those of <a href="../${sweep}/report.html">its stack</a>.</p>`}
 ${files.length === 0 ? null : html`<p class="note">Beside this report: ${files.map((file, at) => html`${at === 0 ? '' : ', '}<a href="${linkTo(file)}">${file}</a>`)}</p>`}
 </section>
 </main>
@@ -119,7 +130,7 @@ function heading(result: ScenarioResult, [cause, ...others]: readonly Cause[]): 
   const platform = result.platform === undefined ? '' : ` · ${platformText(result.platform)}`;
   const when = startedAt.replace('T', ' ').replace(/(:\d\d)\.?\d*Z$/, '$1 UTC');
   return html`<h1>${name}</h1>
-<p class="verdict">${badge(outcome)} · ${why}</p>
+<p class="verdict">${badge(outcome)} · ${why}${warningsClause(result.qualifiers ?? [])}</p>
 <p class="facts">${durationText(durationMs)} on ${when}${cluster} · seed ${seed}${platform}</p>`;
 }
 
@@ -133,11 +144,37 @@ function badge(outcome: Outcome): Markup {
   return html`<span class="${outcome}">${words[outcome]}</span>`;
 }
 
-function failure(check: Cause, result: ScenarioResult): Markup {
+/** The first cause has everything that a reader needs on the first screen. A long diagram comes after the command. */
+function failure(check: Cause, result: ScenarioResult, isFirst: boolean): Markup {
   const { name, detail, outcome, witness } = check;
+  const { faults = [], excerpts = [] } = result;
+  const aftermaths = isFirst ? faults.flatMap(({ aftermath }) => aftermath?.summary ?? []).slice(-1) : [];
+  const quotes = isFirst && witness.length === 0 && excerpts.length > 0;
   return html`<h3>${name} ${outcome === 'failed' ? null : badge(outcome)}</h3>
-<p>${detail}</p>${causeNotes(check, result).map((text) => html`<p class="note">${text}</p>`)}
+<p>${withCode(detail)}</p>${[...causeNotes(check, result), ...aftermaths].map((text) => html`<p class="note">${text}</p>`)}
+${isFirst ? rerun(result) : null}
+${quotes ? html`<pre class="output">${excerptLines(excerpts).join('\n')}</pre>` : null}
 ${witness.length === 0 ? null : failureFigure(witness, result.startMs)}`;
+}
+
+function rerun(result: ScenarioResult): Markup {
+  return html`<pre class="command">${rerunCommand(result)}</pre>
+<p class="note">This repeats the run${rerunPlace(result)}.</p>`;
+}
+
+type ShownStep = Pick<StepResult, 'startMs' | 'text' | 'outcome' | 'detail'>;
+
+/** Returns the heal of the faults that no step and no duration has ended, as a step. */
+function finalHeal({ steps, faults = [] }: ScenarioResult): readonly ShownStep[] {
+  const endMs = Math.max(...steps.map((step) => step.endMs));
+  const open = faults.filter(
+    ({ type, command, toMs }) => toMs >= endMs && type !== 'silence' && !command.includes(' --for '),
+  );
+  if (open.length === 0) return [];
+  const startMs = Math.max(...open.map(({ toMs }) => toMs));
+  return [
+    { startMs, text: 'final heal', outcome: 'passed', detail: `ends ${open.map(({ command }) => command).join(', ')}` },
+  ];
 }
 
 function lastLines(output: ProcessOutput): Markup {
@@ -166,13 +203,13 @@ function checkTable(checks: readonly CheckResult[]): Markup {
       outcome,
       detail,
       coverage,
-    }) => html`<tr><td>${badge(outcome)}</td><td class="name">${name}</td><td class="wide">${checkText({ detail, coverage })}</td></tr>
+    }) => html`<tr><td>${badge(outcome)}</td><td class="name">${name}</td><td class="wide">${withCode(checkText({ detail, coverage }))}</td></tr>
 `,
   );
   return table(['Outcome', 'Check', 'Result'], rows);
 }
 
-function stepTable(steps: readonly StepResult[], startMs: number): Markup {
+function stepTable(steps: readonly ShownStep[], startMs: number): Markup {
   const rows = steps.map(
     (
       step,

@@ -41,10 +41,10 @@ export function scenarioPasswords(scenario: string): readonly string[] {
   );
 }
 
-/** Returns the value of `passwordsFrom`, a path relative to the scenario. */
-export function passwordsSourceOf(scenario: string): string | undefined {
-  if (!scenario.includes('passwordsFrom')) return undefined;
-  return fieldsOf(scenario).find(({ path }) => path === 'passwordsFrom')?.value;
+/** Returns the value of a key that is needed before the scenario can be parsed. */
+export function earlyValueOf(scenario: string, key: 'passwordsFrom' | 'relativeTo' | 'cwd'): string | undefined {
+  if (!scenario.includes(key)) return undefined;
+  return fieldsOf(scenario).find(({ path }) => path === key)?.value;
 }
 
 /** Reverses `withoutPasswords`. The error has the paths of the masked values that do not match the original. */

@@ -8,7 +8,8 @@ import { leaderChanges } from '../../supervisor/observe/leader-timeline.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { type ScenarioResult, sinceStart } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
-import { type Cause, causeNotes, causesOf, outputTitle, rerunCommand } from './causes.ts';
+import { type Cause, causeNotes, causesOf, excerptLines, outputTitle, rerunCommand, rerunPlace } from './causes.ts';
+import { warningsClause } from './headline.ts';
 import { hasCluster, leadershipText, type Story } from './story.ts';
 
 /** The most failures and faults that the summary shows. The report has all of them. */
@@ -17,7 +18,7 @@ const faultsMax = 10;
 const levelTitles = { blocker: 'Blocker', warning: 'Warning', hint: 'Hint' } as const;
 
 export function summaryMarkdown(result: ScenarioResult, story: Story | null): string {
-  const { name, outcome, checks, seed, durationMs, etcd, members, output = [] } = result;
+  const { name, outcome, checks, seed, durationMs, etcd, members, output = [], excerpts = [] } = result;
   const marks = { passed: '✅', failed: '❌', inconclusive: '⚠️' } as const;
   const facts = [
     ...(outcome === 'passed' ? [`${checks.length} of ${checks.length} checks passed`] : []),
@@ -28,15 +29,16 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
   const blamed = causesOf(result);
   const excused = wrongAnswerLines(result.probes);
   const blocks = [
-    `### ${marks[outcome]} ${inline(name)}: ${outcome}`,
+    `### ${marks[outcome]} ${inline(name)}: ${outcome}${warningsClause(result.qualifiers ?? [])}`,
     ...blamed.slice(0, failuresMax).map((check) => failureText(check, result)),
     ...(blamed.length > failuresMax ? [`${blamed.length - failuresMax} more did not pass: see report.html.`] : []),
-    ...output.flatMap((process) => [`${inline(outputTitle(process))}:`, fenced(process.lines.join('\n'), 'text')]),
+    ...(excerpts.length === 0 ? [] : [fenced(excerptLines(excerpts).join('\n'), 'text')]),
+    ...(outcome === 'passed' ? [] : [inline(`Run it again${rerunPlace(result)}:`), fenced(rerunCommand(result), 'sh')]),
     ...(excused.length === 0 ? [] : [fenced(excused.join('\n'), 'text')]),
     ...(result.qualifiers ?? []).map((item) => `**${levelTitles[item.level]}:** ${inline(qualifierText(item))}`),
     inline(facts.join(' · ')),
     ...(story === null ? [] : storyBlocks(story)),
-    ...(outcome === 'passed' ? [] : ['Run it again:', fenced(rerunCommand(result), 'sh')]),
+    ...output.flatMap((process) => [`${inline(outputTitle(process))}:`, fenced(process.lines.join('\n'), 'text')]),
   ];
   return `${blocks.join('\n\n')}\n`;
 }

@@ -13,7 +13,7 @@ import type { ScenarioResult } from '../result/result.ts';
 import { electionsOf } from './elections.ts';
 import { junitXml } from './junit.ts';
 import { LoadMeter, type LoadSeries } from './load-series.ts';
-import { reportHtml } from './report.ts';
+import { type PagePlace, reportHtml } from './report.ts';
 import { storyOf } from './story.ts';
 import { summaryMarkdown } from './summary.ts';
 
@@ -24,7 +24,11 @@ const lineBytesMax = 16 * 1024 * 1024;
  * Writes `result.json`, `junit.xml`, `summary.md` and `report.html`. The folder exists, with `recording.jsonl` and `history.jsonl` if there
  * are any. Rejects with the error of the system if a file cannot be written.
  */
-export async function writeEvidence(result: Redacted<ScenarioResult>, folder: string): Promise<void> {
+export async function writeEvidence(
+  result: Redacted<ScenarioResult>,
+  folder: string,
+  place: PagePlace = {},
+): Promise<void> {
   const run = readRun(join(folder, 'recording.jsonl'));
   const endMs = result.startMs + result.durationMs;
   const story = run === null ? null : storyOf(run.records, endMs);
@@ -37,7 +41,7 @@ export async function writeEvidence(result: Redacted<ScenarioResult>, folder: st
   };
   await Promise.all(Object.entries(files).map(([name, text]) => writeFile(join(folder, name), text)));
   const others = readdirSync(folder).filter((name) => name !== 'report.html' && !name.startsWith('.'));
-  const report = reportHtml({ result, story, elections, load, files: others.sort() });
+  const report = reportHtml({ result, story, elections, load, files: others.sort(), ...place });
   await writeFile(join(folder, 'report.html'), report);
 }
 

@@ -50,6 +50,12 @@ export interface ScenarioResult {
   readonly faults?: readonly FaultPeriod[];
   /** The last lines of the processes that may explain the outcome. Empty or absent if the scenario passed. */
   readonly output?: readonly ProcessOutput[];
+  /** After a failure: the lines of the processes that are new since the first fault, the likeliest cause first. */
+  readonly excerpts?: readonly ProcessOutput[];
+  /** The working folder, in which the command that repeats the run works. */
+  readonly folder?: string;
+  /** Present if that command is not a run of `file`. */
+  readonly command?: string;
   /** After a failure: the size of each process's log at the verdict, in bytes. The rest is from the shutdown. */
   readonly logSizes?: Readonly<Record<string, number>>;
   /** After a failure: the size of each process's log when the trial of `calls` began. */

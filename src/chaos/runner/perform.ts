@@ -43,12 +43,13 @@ import { topologyOf } from './faults/observed-run.ts';
 import { FaultTimeline } from './faults/timeline.ts';
 import { inconclusive, judge } from './judge.ts';
 import { ScenarioLoad } from './loads/scenario-load.ts';
+import { logExcerpts } from './logs/log-excerpts.ts';
 import type { LogFiles } from './logs/log-files.ts';
 import { unbuffering } from './logs/unbuffered.ts';
 import { faultsIn, folderOf } from './options/run-options.ts';
 import { Probes } from './probes/probes.ts';
 import type { ProgressListener } from './request.ts';
-import { flagWords, programOf, recordingFileOf, type ScenarioRequest } from './request.ts';
+import { flagWords, type OpenRequest, programOf, recordingFileOf } from './request.ts';
 import { callWaiter } from './startup/await-calls.ts';
 import type { StartAttempts } from './startup/start-attempts.ts';
 import { Startup } from './startup/startup.ts';
@@ -78,7 +79,7 @@ export async function perform(
   run: Run,
   stateDir: string,
   logs: LogFiles,
-  request: ScenarioRequest,
+  request: OpenRequest,
   clock: Clock,
   attempts: StartAttempts,
 ): Promise<Redacted<ScenarioResult> | 'retry' | null> {
@@ -132,8 +133,9 @@ class ScenarioRun {
   isAbandoned = false;
   readonly #attempts: StartAttempts;
   readonly #run: Run;
-  readonly #request: ScenarioRequest;
+  readonly #request: OpenRequest;
   readonly #logs: LogFiles;
+  #sizesBeforeFault: Readonly<Record<string, number>> | undefined;
   readonly #startMs: number;
   readonly #context: StepContext;
   readonly #steps: StepRunner;
@@ -164,7 +166,7 @@ class ScenarioRun {
     run: Run,
     stateDir: string,
     logs: LogFiles,
-    request: ScenarioRequest,
+    request: OpenRequest,
     clock: Clock,
     startMs: number,
     attempts: StartAttempts,
@@ -183,7 +185,7 @@ class ScenarioRun {
       faults,
       stateDir,
       cwd: folderOf(request.scenario, request.file),
-      logs: join(request.folder, 'logs'),
+      logs: join(request.rawFolder, 'logs'),
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal, this.#memberLost.signal]),
       lost: () => this.#crashes.lost,
       scenario: request.scenario,
@@ -292,6 +294,7 @@ class ScenarioRun {
   async #beforeFault(): Promise<string | null> {
     await this.#untilStarted();
     await this.#run.calls.look();
+    this.#sizesBeforeFault ??= this.#logs.sizes();
     // A fault during another fault is meant to meet a disturbed application.
     return this.#run.faults.faults().length > 0 ? null : (this.#etcdWaits?.beforeFault() ?? null);
   }
@@ -518,11 +521,12 @@ class ScenarioRun {
       ...(electionTimeoutMs !== null && { electionTimeoutMs }),
       ...(disks.length > 0 && { disks }),
       output: outcome === 'passed' ? [] : this.#output(),
-      ...(outcome === 'failed' && { logSizes: this.#logs.sizes() }),
+      ...(outcome === 'failed' && { excerpts: this.#excerpts(checks), logSizes: this.#logs.sizes() }),
       ...(outcome === 'failed' && forgetfulMembers.length > 0 && { forgetfulMembers }),
       ...(failedOver.length > 0 && { failedOver }),
       ...(memberEvents.length > 0 && { memberEvents }),
       flags: flagWords(flags),
+      folder: process.cwd(),
       ...(shownTrial && { calls: shownTrial.calls }),
       ...(shownTrial && outcome === 'failed' && { logStarts: shownTrial.logStarts }),
       ...(this.#topology !== null && { topology: this.#topology }),
@@ -554,6 +558,24 @@ class ScenarioRun {
       .map((name) => ({ name, lines: this.#logs.lastLines(name, outputLines) }))
       .filter(({ lines }) => lines.length > 0)
       .slice(0, outputsMax);
+  }
+
+  /** Returns the lines that the processes had not printed before the faults. An etcd is quoted only if it has crashed. */
+  #excerpts(checks: readonly CheckResult[]): readonly ProcessOutput[] {
+    const crashed =
+      checks.find(({ kind, outcome }) => kind === 'process' && outcome === 'failed')?.subject ?? undefined;
+    const sizes = this.#actions.shownTrial?.logStarts ?? this.#sizesBeforeFault ?? {};
+    const others = this.#run.supervisor.processes.flatMap(({ spec }) => (spec.endpoint === null ? spec.name : []));
+    const callers = (this.#run.observer.observation().calls ?? []).map(({ caller }) => caller);
+    const names = new Set(
+      [crashed ?? [], this.#probes.culprits, others.filter((name) => callers.includes(name)), others].flat(),
+    );
+    const logs = [...names].map((name) => ({ name, parts: this.#logs.linesAround(name, sizes[name] ?? 0) }));
+    return logExcerpts(
+      logs.map(({ name, parts: [lines] }) => ({ name, lines })),
+      logs.map(({ name, parts: [, lines] }) => ({ name, lines })),
+      crashed,
+    );
   }
 
   /** Stops the clients, the commands and the application, which may need the cluster for a clean shutdown. */

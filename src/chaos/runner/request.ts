@@ -45,6 +45,12 @@ export interface ScenarioRequest {
   readonly report: Report;
 }
 
+/** A request whose run is open. */
+export interface OpenRequest extends ScenarioRequest {
+  /** A private folder for the history, and for `logs` of commands. Checks read them there, and the evidence gets masked copies. */
+  readonly rawFolder: string;
+}
+
 /** Returns the flags that a repetition of the run needs, as words. Results name the etcd by themselves, and never a password. */
 export function flagWords({
   members,

@@ -3,7 +3,8 @@
  * folder with the evidence.
  */
 
-import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { qualifier } from '../../base/qualifier.ts';
 import type { Redacted } from '../../base/redactor.ts';
@@ -15,6 +16,7 @@ import type { Run } from '../../run/run.ts';
 import { historyClock } from '../clock.ts';
 import { copyData } from '../evidence/copy-data.ts';
 import { makeDataFolder } from '../evidence/folder.ts';
+import { copyHistory, copyLogs } from '../evidence/redacted-copy.ts';
 import type { ScenarioResult } from '../result/result.ts';
 import { lintScenario } from './lint/lint.ts';
 import { LogFiles } from './logs/log-files.ts';
@@ -32,31 +34,45 @@ export function runScenario(request: ScenarioRequest): Promise<Ran> {
   return asRoot(request.scenario.cluster.auth, async () => {
     const attempts = new StartAttempts(request.scenario.cluster.realAddresses);
     for (let number = 1; ; number++) {
-      const ran = await runHeadless(request, attempts);
+      const rawFolder = mkdtempSync(join(tmpdir(), 'clusterctl-raw-'));
+      const ran = await runHeadless(request, rawFolder, attempts).finally(() =>
+        rmSync(rawFolder, { recursive: true, force: true }),
+      );
       if (ran !== 'retry') return ran;
       archiveLogs(request, `start-${number}`);
     }
   });
 }
 
-async function runHeadless(request: ScenarioRequest, attempts: StartAttempts): Promise<Ran | 'retry'> {
+async function runHeadless(
+  request: ScenarioRequest,
+  rawFolder: string,
+  attempts: StartAttempts,
+): Promise<Ran | 'retry'> {
   const wanted = {
     ...runOptionsOf(request.scenario, request.file, request.flags),
     realAddresses: attempts.usesRealAddresses,
     discardsData: request.discardsData === true,
   };
   const ran = await withHeadlessRun(wanted, request.report, async (run, { folders, stateDir }) => {
-    run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);
+    run.supervisor.ownFolders([...folders, rawFolder, ...(request.isTemporary ? [request.folder] : [])]);
     const members = run.remote?.members.flatMap(({ spec: { name, etcdName } }) => [name, etcdName ?? name]);
     const mistakes =
       members === undefined ? [] : await lintScenario(request.scenario, request.file, request.flags, members);
     reportAll(mistakes, request.report);
     if (mistakes.length > 0) return err('usage' as const);
-    const result = await withLogs(run, request, async (logs) => {
+    const result = await withLogs(run, request, rawFolder, async (logs) => {
       await request.viewer?.open(run);
       let performed: Redacted<ScenarioResult> | 'retry' | null = null;
       try {
-        performed = await perform(run, stateDir, logs, { ...request, report: run.report }, historyClock, attempts);
+        performed = await perform(
+          run,
+          stateDir,
+          logs,
+          { ...request, rawFolder, report: run.report },
+          historyClock,
+          attempts,
+        );
         if (performed !== null && performed !== 'retry') request.onResult?.(performed);
         return performed;
       } finally {
@@ -99,14 +115,25 @@ function keepData(stateDir: string, { folder, report }: ScenarioRequest): void {
   }
 }
 
-/** Closes the run when `use` is done, however `use` ends. */
-async function withLogs<T>(run: Run, { folder }: ScenarioRequest, use: (logs: LogFiles) => Promise<T>): Promise<T> {
+/** Closes the run when `use` is done, however `use` ends. A cancelled job has no time for the shutdown, so the copies come first. */
+async function withLogs<T>(
+  run: Run,
+  { folder, redactor, report }: ScenarioRequest,
+  rawFolder: string,
+  use: (logs: LogFiles) => Promise<T>,
+): Promise<T> {
   const logs = join(folder, 'logs');
-  mkdirSync(logs, { recursive: true });
-  const files = new LogFiles(run, logs);
+  for (const path of [logs, join(rawFolder, 'logs')]) mkdirSync(path, { recursive: true });
+  const files = new LogFiles(run, logs, redactor);
   try {
     return await use(files);
   } finally {
+    try {
+      copyLogs(join(rawFolder, 'logs'), logs, redactor);
+      copyHistory(join(rawFolder, 'history.jsonl'), join(folder, 'history.jsonl'), redactor);
+    } catch (error) {
+      report(qualifier('incomplete-evidence', `cannot copy the logs and the history: ${messageOf(error)}`));
+    }
     await closeQuickly(run, ({ endpoint }) => endpoint !== null);
     files.close();
   }

@@ -61,6 +61,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     seed: data.seed ?? null,
     ...(data.rounds !== undefined && { rounds: data.rounds }),
     cwd: data.cwd ?? '.',
+    ...(data.relativeTo === 'command' && { isPortable: true }),
     isFair: data.fair ?? false,
     ...(data.fair && hasSearchHeading(text) && { isFromSearch: true }),
     awaitCalls: data.awaitCalls ?? [],

@@ -26,6 +26,8 @@ export interface Scenario {
   readonly rounds?: number;
   /** The folder of the scenario's commands and paths, relative to the file. */
   readonly cwd: string;
+  /** `cwd` is relative to the working folder instead, so that the file may be anywhere. */
+  readonly isPortable?: true;
   /** Whether probes are excused while faults take away what the probes need. */
   readonly isFair: boolean;
   /** Present if a search has written the file, as a trial or as a finding. */

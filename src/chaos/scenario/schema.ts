@@ -535,6 +535,10 @@ export const scenarioSchema = z
         ),
       seed: whole(0, Number.MAX_SAFE_INTEGER).optional().describe('The seed for all random choices; --seed wins'),
       cwd: words('The folder of commands and paths (default: that of this file)', 'expected a folder').optional(),
+      relativeTo: z
+        .enum(['file', 'command'], { error: 'expected file or command' })
+        .optional()
+        .describe('With command, cwd and passwordsFrom are relative to the folder in which clusterctl runs'),
       passwordsFrom: words(
         'The scenario that has the values which are masked with *** here, relative to this file',
         'expected the path of a scenario',

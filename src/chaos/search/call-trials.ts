@@ -16,7 +16,7 @@ export function callGrid({ action, calls }: CallSequence, all: readonly TrialRes
     const trial = alike.find(({ outcome }) => outcome === 'failed') ?? alike.at(-1);
     return trial === undefined
       ? html`<td></td>`
-      : html`<td class="${trial.outcome}" title="${trial.detail}">${trialMarks[trial.outcome]}</td>`;
+      : html`<td class="${trial.outcome}"><a href="#trial-${all.indexOf(trial)}">${trialMarks[trial.outcome]}</a></td>`;
   };
   const row = ({ number, server, label }: SequenceCall): Markup =>
     html`<tr><th>${number}. ${server} <code>${label}</code></th>${effects.map((effect) => cell(byCell.get(`${number} ${effect}`)))}</tr>\n`;

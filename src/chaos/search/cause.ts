@@ -6,8 +6,8 @@ import { type FailureStory, failureStory } from '../evidence/failure-story.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { cutLines } from '../result/disk-result.ts';
 import { type ProcessOutput, type ScenarioResult, sinceStart } from '../result/result.ts';
+import { type FailedLog, logExcerpts } from '../runner/logs/log-excerpts.ts';
 import type { Ran } from './lab.ts';
-import { type FailedLog, logExcerpts } from './log-excerpts.ts';
 import type { Symptom } from './symptom.ts';
 
 export interface Explanation {

@@ -23,7 +23,7 @@ export function databaseTable(result: Pick<Exploration, 'databases' | 'findings'
     const content = at < 0 ? textOf(cell) : html`<a href="#finding-${at}">${textOf(cell)}</a>`;
     return html`<td class="${cell?.outcome ?? ''}">${content}</td>`;
   };
-  return html`<table class="databases"><caption>Databases: ${caption}</caption>
+  return html`<table class="databases grid"><caption>Databases: ${caption}</caption>
 <thead><tr><th></th>${titles.map((title) => html`<th>${title}</th>`)}</tr></thead>
 <tbody>${rows.map(({ server, cells }) => html`<tr><th>${server}</th>${cells.map(cellOf)}</tr>`)}</tbody></table>`;
 }

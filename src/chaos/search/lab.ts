@@ -54,8 +54,8 @@ export type LiveStack = Pick<
   'participants' | 'hasEnded' | 'profile' | 'lateProfile' | 'trial' | 'overlap' | 'bypasses' | 'atomicCheck'
 >;
 
-/** Returns the last trial of a running stack as a run of its own, with this violation or with none. */
-export type Snapshot = (violation: CheckReport | null) => Ran;
+/** Returns the last trial of a running stack as a run of its own, with this violation or with none. `script` repeats that trial. */
+export type Snapshot = (violation: CheckReport | null, script: Script) => Ran;
 
 /** Replaces the steps of a script, and resolves to a script that repeats what the function has done. */
 export type Drive = (stack: LiveStack, snapshot: Snapshot) => Promise<Script>;

@@ -268,7 +268,8 @@ export class LiveDriver implements Driver {
       this.#sharesWaits && this.phase.canShareWait?.(entry.trial),
     );
     if (stack.hasEnded) return;
-    const failed = performed.violation === undefined ? null : snapshot(performed.violation);
+    const failed =
+      performed.violation === undefined ? null : snapshot(performed.violation, this.phase.scriptOf(entry.trial));
     const attempt = { ...performed, entry, failed, fromMs, toMs: clock.monotonicMs() };
     if (isOptional) journal.optionalMs += attempt.toMs - fromMs;
     if (attempt.isPending) journal.pending.push(attempt);
@@ -318,7 +319,9 @@ export class LiveDriver implements Driver {
 
   async #repeat(stack: LiveStack, snapshot: Snapshot, trial: Entry['trial'], sharesWait: boolean): Promise<Ran | null> {
     const performed = stack.hasEnded ? null : await this.phase.perform(stack, trial, sharesWait);
-    return performed === null || performed.hasMissed || stack.hasEnded ? null : snapshot(performed.violation ?? null);
+    return performed === null || performed.hasMissed || stack.hasEnded
+      ? null
+      : snapshot(performed.violation ?? null, this.phase.scriptOf(trial));
   }
 
   async #record(attempt: Attempt, journal: Journal, repeat: RepeatInPlace): Promise<void> {

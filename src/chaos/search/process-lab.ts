@@ -6,8 +6,9 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { text as readAll } from 'node:stream/consumers';
@@ -21,7 +22,7 @@ import type { Redactor } from '../../base/redactor.ts';
 import { tryOr } from '../../base/try-or.ts';
 import type { DumpHandover } from '../../run/private-servers/dumps.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
-import { withoutPasswords } from '../evidence/scenario-copy.ts';
+import { hasPasswords } from '../evidence/scenario-copy.ts';
 import { writeEvidence } from '../evidence/write.ts';
 import type { ProcessOutput, ScenarioResult } from '../result/result.ts';
 import { shapeOf } from '../runner/logs/line-shape.ts';
@@ -33,6 +34,7 @@ import { runScenario } from '../runner/run-scenario.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { trialHeading } from '../scenario/search-heading.ts';
+import { derivedText } from '../scenario-file.ts';
 import { isSlowToStop } from '../slow-stop.ts';
 import type { Deadline } from './deadline.ts';
 import type { Drive, Lab, OnCutOff, Purpose, Ran, Room, Script } from './lab.ts';
@@ -68,8 +70,8 @@ interface Stack {
   readonly folder: string;
   readonly file: string;
   readonly signal: AbortSignal;
-  /** The results of the trials that have failed without ending the run. */
-  readonly failures: ScenarioResult[];
+  /** The trials that have failed without ending the run, by the text of their scenarios. Each has evidence of its own. */
+  readonly failures: Map<string, { readonly result: ScenarioResult; readonly folder: string }>;
   textOf(script: Script): string;
 }
 
@@ -86,6 +88,7 @@ export class ProcessLab implements Lab {
   readonly #usualShapes = new Set<string>();
   #runs = 0;
   #sweeps = 0;
+  readonly #trialFolders: string[] = [];
 
   constructor(options: LabOptions, deadline: Deadline) {
     this.#options = options;
@@ -107,6 +110,12 @@ export class ProcessLab implements Lab {
     if (!this.#warnings.has(line)) this.#options.warn(line);
     this.#warnings.add(line);
     if (endsTest(item)) this.#deadline.expire();
+  }
+
+  /** Removes the evidence of the other trials of sweeps, whose failures have not stood. */
+  keepTrials(evidence: readonly (string | null)[]): void {
+    for (const folder of this.#trialFolders)
+      if (!evidence.includes(folder)) rmSync(folder, { recursive: true, force: true });
   }
 
   room(): Promise<Room> {
@@ -134,11 +143,12 @@ export class ProcessLab implements Lab {
     const defaults = {
       seed,
       comment: [trialHeading],
-      cwd: folderOf(subject.scenario, subject.file),
+      cwd: relative('', folderOf(subject.scenario, subject.file)) || '.',
+      isPortable: true,
       settleMs: settleMsOf(subject.scenario, purpose),
     };
     const textOf = (written: Script) => scenarioText(subject, { ...defaults, ...written });
-    const stack: Stack = { failures: [], folder, file: join(folder, 'scenario.yaml'), signal, textOf };
+    const stack: Stack = { failures: new Map(), folder, file: join(folder, 'scenario.yaml'), signal, textOf };
     const result = await (drive === undefined
       ? this.#runInChild(stack, script, purpose)
       : this.#runHere(stack, script, drive));
@@ -155,7 +165,7 @@ export class ProcessLab implements Lab {
     const logs = purpose === 'baseline' || hasFailed ? redactor.redact(logsIn(folder, result)) : [];
     if (purpose === 'baseline' && !hasFailed)
       for (const line of logs.flatMap(({ lines }) => lines)) this.#usualShapes.add(shapeOf(line));
-    const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.length > 0;
+    const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.size > 0;
     if (!isKept) rmSync(folder, { recursive: true });
     const consistency = script.consistency ?? subject.consistency ?? consistencyOf(subject.scenario);
     const ran = { result, symptoms, consistency, logs, evidence: isKept ? folder : null };
@@ -175,6 +185,11 @@ export class ProcessLab implements Lab {
     let performed = script;
     const seen: ScenarioResult[] = [];
     const usualShapes = this.#usualShapes;
+    const newTrialFolder = (): string => {
+      const path = join(this.#options.folder, `trial-${this.#trialFolders.length + 1}`);
+      this.#trialFolders.push(path);
+      return path;
+    };
     const ran = await runScenario({
       scenario: parsed.value,
       file,
@@ -183,15 +198,15 @@ export class ProcessLab implements Lab {
       failsFast: true,
       discardsData: true,
       async drive(actions, resultWith) {
-        performed = await drive(actions, (violation) => {
+        performed = await drive(actions, (violation, ofTrial) => {
           const result = resultWith(violation);
-          if (violation !== null && !failures.some(({ checks }) => checks[0]?.detail === result.checks[0]?.detail))
-            failures.push(result);
+          const text = textOf(ofTrial);
+          if (violation !== null && !failures.has(text)) failures.set(text, { result, folder: newTrialFolder() });
           return {
             result,
             symptoms: symptomsOf(result, usualShapes),
             logs: redactor.redact(logsIn(folder, result)),
-            evidence: folder,
+            evidence: (violation === null ? undefined : failures.get(text)?.folder) ?? folder,
           };
         });
       },
@@ -208,22 +223,36 @@ export class ProcessLab implements Lab {
         if (isQualifier(notice) && endsTest(notice)) this.#qualifyTrial(redactor.redact(notice), file);
       },
     });
-    writeFileSync(file, withoutPasswords(textOf(performed)));
+    this.#writeScenario(file, textOf(performed));
     const cutOff = seen.find((result) => symptomsOf(result).length > 0) ?? null;
-    const last = ran.ok ? ran.value : (cutOff ?? failures.pop());
-    if (last !== undefined) await writeEvidence(redactor.redact(withFailures(last, failures)), folder);
+    const last = ran.ok ? ran.value : (cutOff ?? seen.at(-1));
+    if (last !== undefined) await writeEvidence(redactor.redact(last), folder, { isOfSearch: true });
+    for (const [text, trial] of failures) {
+      createEvidenceFolder(trial.folder);
+      const own = join(trial.folder, 'scenario.yaml');
+      this.#writeScenario(own, text);
+      const place = { isOfSearch: true, ...(last !== undefined && { sweep: basename(folder) }) };
+      await writeEvidence(
+        redactor.redact({ ...trial.result, name: basename(trial.folder), file: own }),
+        trial.folder,
+        place,
+      );
+    }
     if (!ran.ok && (ran.error === 'interrupted' || this.endedByWarning !== null)) return cutOff;
     if (!ran.ok) throw new Error(`cannot start the application: ${notices.join('; ')}`);
     return ran.value;
   }
 
-  #runInChild(
+  async #runInChild(
     { folder, file, signal, textOf }: Stack,
     script: Script,
     purpose: Purpose,
   ): Promise<ScenarioResult | null> {
     const text = textOf(script);
-    writeFileSync(file, text);
+    // The run needs the passwords, and the evidence must never have them.
+    const secret = hasPasswords(text) ? mkdtempSync(join(tmpdir(), 'clusterctl-trial-')) : null;
+    const played = secret === null ? file : join(secret, basename(file));
+    writeFileSync(played, text);
     const linger =
       purpose === 'repetition' && this.#deadline.leftForStepsMs() > lingerMinMs ? [`--linger=${lingerMinMs}ms`] : [];
     const flags = [
@@ -235,11 +264,20 @@ export class ProcessLab implements Lab {
       '--trial',
       ...unwrittenFlags(this.subject),
     ];
-    // The run masks the passwords in its scenario, unless the run is stopped before reading the file.
     const take = (item: Qualifier) => {
-      if (!script.isLenient || endsTest(item)) this.#qualifyTrial(item, file);
+      if (!script.isLenient || endsTest(item)) this.#qualifyTrial(item, played);
     };
-    return this.#play(flags, file, signal, take).finally(() => writeFileSync(file, withoutPasswords(text)));
+    const result = await this.#play(flags, played, signal, take).finally(() => {
+      this.#writeScenario(file, text);
+      if (secret !== null) rmSync(secret, { recursive: true });
+    });
+    if (result === null || secret === null) return result;
+    await writeEvidence(this.#options.redactor.redact({ ...result, file }), folder, { isOfSearch: true });
+    return { ...result, file };
+  }
+
+  #writeScenario(file: string, text: string): void {
+    writeFileSync(file, derivedText(file, text, this.subject));
   }
 
   async #play(
@@ -291,17 +329,6 @@ async function relayQualifiers(errors: Readable, take: (item: Qualifier) => void
     else take(item);
   }
   return lines.join('\n');
-}
-
-function withFailures(result: ScenarioResult, failures: readonly ScenarioResult[]): ScenarioResult {
-  const calls = failures[0]?.calls;
-  if (calls === undefined) return result;
-  return {
-    ...result,
-    outcome: 'failed',
-    calls,
-    checks: [...failures.flatMap(({ checks }) => checks), ...result.checks],
-  };
 }
 
 /** Returns the flags for which a scenario has no key. */

@@ -1,15 +1,15 @@
 /** The report of a search: one HTML page that begins with the findings, and a summary for the page of a job. Pure. */
 
 import { basename } from 'node:path';
-import { firstOf } from '../../base/english.ts';
+import { counted, firstOf } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { qualifierLine } from '../../base/qualifier.ts';
-import { shellWord } from '../../base/shell-word.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
-import { outputTitle } from '../evidence/causes.ts';
-import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
+import { excerptLines, outputTitle, rerunPlace } from '../evidence/causes.ts';
+import { warningsClause } from '../evidence/headline.ts';
+import { type Content, html, type Markup, trusted, withCode } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
 import { raceLines } from '../result/race.ts';
 import type { Question } from '../result/write-comparison.ts';
@@ -18,7 +18,15 @@ import { answersFlags, answersLine } from '../scenario/answers.ts';
 import { actionPhrase } from '../scenario/from-commands.ts';
 import { callGrid, commitLines } from './call-trials.ts';
 import { databaseLines, databaseTable } from './database-table.ts';
-import { type Exploration, type Finding, rateText, type TrialResult, trialMarks, warningsAndHints } from './result.ts';
+import {
+  type Exploration,
+  type Finding,
+  rateText,
+  runCommand,
+  type TrialResult,
+  trialMarks,
+  warningsAndHints,
+} from './result.ts';
 import { notChecked } from './summary.ts';
 import { countsLine, totalsLines } from './totals.ts';
 
@@ -35,10 +43,8 @@ const style = `
 .not-tried{color:var(--soft)}
 .databases caption{text-align:left;font-weight:600;padding:1rem 0 .25rem}.databases td{white-space:normal}.databases a{color:inherit}
 .finding{margin:1.25rem 0;padding-left:1rem;border-left:3px solid var(--bad)}.finding h3{margin-top:0}
+.grid a{display:block;text-decoration:none}:target{outline:2px solid var(--lead)}
 .grid td,.grid th+th{text-align:center}.grid tbody th{font-weight:400}.grid .failed{background:var(--gap)}
-.aims{columns:28rem;column-gap:2rem}.aims section{break-inside:avoid;padding-top:1rem}.aims h3{margin-top:0}
-.aims ul{margin:0;padding:0;list-style:none}.aims li{white-space:normal;font-weight:400}.aims a{text-decoration:none}
-.aims .failed{background:var(--gap)}.aims .passed code{color:var(--ink)}.aims b{display:inline-block;width:1.4em;text-align:center}
 `;
 
 /** The page links to the evidence of runs, whose folders are beside the page. */
@@ -49,10 +55,6 @@ export function explorationHtml(result: Exploration): string {
   const totals = totalsLines(result);
   const output = baselineLines(result);
   const commits = commitLines(result);
-  const listed = trials.filter(
-    (trial) =>
-      !(trial.call && trial.outcome === 'passed') && (trial.outcome !== 'not-tried' || trial.evidence !== null),
-  );
   return html`<!doctype html>
 <html lang="en">
 <head>
@@ -65,53 +67,60 @@ export function explorationHtml(result: Exploration): string {
 <body>
 <header>
 <h1>${project}</h1>
-<p class="verdict"><span class="${outcome}">${outcome}</span></p>
-<p class="facts">${summary}</p>
-<p class="facts">${learned} · seed ${seed}${platform === undefined ? null : ` · ${platformText(platform)}`}</p>
+<p class="verdict"><span class="${outcome}">${outcome}</span>${findings.length === 0 ? null : ` · ${counted(findings.length, 'finding')}`}${warningsClause(qualifiers)}</p>
 </header>
 <main>
 ${databaseTable(result)}
-${output.length === 0 ? null : html`<h2>The run without faults</h2><pre>${output.join('\n')}</pre>`}
-${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map(findingSection)}`}
+${findings.length === 0 ? null : findings.map((finding, at) => findingSection(finding, at, result))}
 ${commits.length === 0 ? null : html`<pre>${commits.join('\n')}</pre>`}
+<h2>The search</h2>
+<p>${withCode(summary)}</p>
+<pre class="command">${result.command}</pre>
+<p class="note">This repeats the search${rerunPlace(result)}.</p>
+<p class="facts">${learned} · seed ${seed}${platform === undefined ? null : ` · ${platformText(platform)}`}</p>
+${output.length === 0 ? null : html`<h2>The run without faults</h2><pre>${output.join('\n')}</pre>`}
 ${result.questions === undefined ? null : html`<h2>Open questions</h2>${result.questions.map((question) => html`<pre>${questionText(question)}</pre>`)}`}
-${result.notes === undefined ? null : html`<h2>Notes</h2>${result.notes.map((note, at) => findingSection(note, findings.length + at))}`}
-${qualifiers.length === 0 ? null : html`<h2>Warnings and hints</h2>${qualifiers.map((item) => html`<pre>${qualifierLine(item)}</pre>`)}`}
+${result.notes === undefined ? null : html`<h2>Notes</h2>${result.notes.map((note, at) => findingSection(note, findings.length + at, result))}`}
+${qualifiers.length === 0 ? null : html`<h2>Warnings and hints</h2>${qualifiers.map((item) => html`<pre>${withCode(qualifierLine(item))}</pre>`)}`}
 ${result.actions?.map((sequence) => html`<h2>The calls of ${actionPhrase(sequence.action)}</h2>${callDiagram(sequence)}${callGrid(sequence, trials)}${legend}`) ?? null}
-${singlesSection(trials.filter(({ phase }) => phase === 'single'))}
+${trialsSection(trials)}
 ${totals.length === 0 ? null : html`<h2>Checks</h2><pre>${totals.join('\n')}</pre>`}
 ${result.timeSpent === undefined ? null : html`<h2>Where the time went</h2><pre>${result.timeSpent.map(({ activity, ms }) => `${(ms / 1_000).toFixed(1).padStart(7)} s  ${activity}\n`)}</pre>`}
-${listed.length === 0 ? null : html`<h2>Trials</h2><table><thead><tr><th>Outcome</th><th>Faults</th></tr></thead><tbody>${listed.map(trialRow)}</tbody></table>`}
 </main>
 </body>
 </html>
 `.text;
 }
 
-function singlesSection(singles: readonly TrialResult[]): Markup | null {
-  if (singles.length === 0) return null;
-  const item = ({ faults, description, outcome, detail, evidence }: TrialResult) =>
-    html`<li class="${outcome}" title="${description}: ${detail || meanings[outcome]}">${linked(evidence, html`<b>${trialMarks[outcome]}</b><code>${faults}</code>`)}</li>\n`;
-  const byWords = (a: TrialResult, b: TrialResult) => a.faults.localeCompare(b.faults, 'en', { numeric: true });
-  const sections = [...groupBy(singles, ({ target }) => target)].map(
-    ([aim, entries]) => html`<section><h3>${aim}</h3><ul>${entries.toSorted(byWords).map(item)}</ul></section>`,
+/** Has a row for each trial that has run, and one line for each kind of fault that was not tried. */
+function trialsSection(all: readonly TrialResult[]): Markup | null {
+  const numbered = all.map((trial, at) => ({ trial, at }));
+  const tried = numbered.filter(({ trial }) => trial.outcome !== 'not-tried');
+  const untried = groupBy(
+    numbered.filter(({ trial }) => trial.outcome === 'not-tried'),
+    ({ trial }) => (trial.phase === 'single' ? (trial.faults.split(' ')[0] ?? '') : trial.phase),
   );
-  return html`<h2>Single faults</h2>
-${legend}
-<div class="aims">${sections}</div>`;
+  const table = (some: typeof numbered): Markup =>
+    html`<table><thead><tr><th>Outcome</th><th>Faults</th></tr></thead><tbody>${some.map(({ trial, at }) => trialRow(trial, at))}</tbody></table>`;
+  if (all.length === 0) return null;
+  return html`<h2>Trials</h2>
+${tried.length === 0 ? null : table(tried)}
+${[...untried].map(([kind, some]) => html`<details><summary>not tried: ${counted(some.length, 'trial')} of <code>${kind}</code></summary>${table(some)}</details>\n`)}`;
 }
 
-function findingSection(finding: Finding, at: number): Markup {
+function findingSection(finding: Finding, at: number, result: Exploration): Markup {
   const { title, detail, faults, file, evidence } = finding;
   const alike = namedTrials(finding);
   const cause = causeLines(finding);
   const whole = [...(finding.diagram ?? []), ...(finding.disk ?? [])];
   return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
-${(finding.writes ?? finding.race) === undefined ? html`<p>${detail}</p>` : null}
+${(finding.writes ?? finding.race) === undefined ? html`<p>${withCode(detail)}</p>` : null}
+<pre class="command">${runCommand([finding], result)}</pre>
+<p class="note">This repeats it${rerunPlace(result)}.</p>
 ${cause.length === 0 ? null : html`<pre>${cause.join('\n')}</pre>`}
 ${whole.length === 0 ? null : html`<details><summary>All operations and file calls</summary><pre>${whole.join('\n')}</pre></details>`}
 ${finding.calls === undefined ? null : callDiagram(finding.calls)}
-<p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)} · <code>${file}</code> · ${linked(evidence, 'evidence')}</p>
+<p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)} · <a href="found/${encodeURIComponent(basename(file))}">scenario</a> · ${linked(evidence, 'evidence')}</p>
 ${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join('; ')}</p>`}</section>`;
 }
 
@@ -128,7 +137,6 @@ function causeLines({
   accept,
   race,
 }: Finding): readonly string[] {
-  const width = Math.max(0, ...log.map(({ name }) => name.length));
   return [
     ...(race === undefined ? [] : raceLines(race)),
     ...(race?.mayRepeat ? [`if both may succeed: ${answersFlags({ mayRepeat: race.mayRepeat })}`] : []),
@@ -136,15 +144,18 @@ function causeLines({
     ...(accept === undefined || writes?.isOwnData ? [] : [`if that is intended: ${accept}`]),
     ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
     ...(story === undefined ? [] : [...story.operations, ...story.observed]),
-    ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
+    ...excerptLines(log),
     ...(story?.others ?? []),
     ...(holders === undefined ? [] : [holders]),
     ...(hint === undefined ? [] : hint.split('\n').map((line, at) => `${at === 0 ? 'hint:' : '     '} ${line}`)),
   ];
 }
 
-function trialRow({ outcome, faults, detail, evidence, checks }: TrialResult): Markup {
-  return html`<tr><td class="${outcome}">${linked(evidence, meanings[outcome])}</td><td><code>${faults}</code><p class="note">${detail || checks.map(countsLine).join(', ')}</p></td></tr>\n`;
+/** A trial that a sweep has survived has no page of its own, so its row is all there is. */
+function trialRow({ outcome, faults, description, detail, evidence, checks }: TrialResult, at: number): Markup {
+  const own = outcome === 'passed' && basename(evidence ?? '').startsWith('sweep-') ? null : evidence;
+  const notes = [description, detail || checks.map(countsLine).join(', ')].filter((text) => text !== '');
+  return html`<tr id="trial-${at}"><td class="${outcome}">${linked(own, meanings[outcome])}</td><td><code>${faults}</code><p class="note">${notes.join(': ')}</p></td></tr>\n`;
 }
 
 function linked(evidence: string | null, content: Content): Content {
@@ -158,6 +169,8 @@ export function explorationMarkdown(result: Exploration): string {
     findingLine(finding),
     ...detailLines(finding),
     ...otherTrialsLines(finding),
+    `  run it again${rerunPlace(result)}:`,
+    `  ${runCommand([finding], result)}`,
   ]);
   const text = plainText(
     [
@@ -170,9 +183,11 @@ export function explorationMarkdown(result: Exploration): string {
       ...totalsLines(result),
       ...baselineLines(result),
       summary,
+      `search again${rerunPlace(result)}:`,
+      result.command,
     ].join('\n'),
   );
-  return `### chaos explore: ${outcome}\n\n${text.replace(/^/gm, '    ')}\n`;
+  return `### chaos explore: ${outcome}${warningsClause(result.qualifiers)}\n\n${text.replace(/^/gm, '    ')}\n`;
 }
 
 /** Returns the last lines of the processes if the run without faults has not passed, and no finding explains why. */
@@ -199,13 +214,17 @@ export function failureLines({ findings }: Pick<Exploration, 'findings'>): reado
 
 /** Returns the last lines of a search: what was found, what is open, and what to do next. */
 export function closingLines(
-  result: Pick<Exploration, 'actions' | 'trials' | 'findings' | 'notes' | 'questions' | 'databases'>,
+  result: Pick<
+    Exploration,
+    'actions' | 'trials' | 'findings' | 'notes' | 'questions' | 'databases' | 'flags' | 'folder'
+  >,
   format = answersLine,
 ): readonly string[] {
   const { findings, notes = [], questions = [] } = result;
-  const filesWith = (outcome: Finding['outcome']): string =>
-    findings.flatMap((finding) => (finding.outcome === outcome ? shellWord(finding.file) : [])).join(' ');
-  const [failed, unconfirmed] = [filesWith('failed'), filesWith('inconclusive')];
+  const next = (outcome: Finding['outcome'], advice: string): readonly string[] => {
+    const some = findings.filter((finding) => finding.outcome === outcome);
+    return some.length === 0 ? [] : [`next: ${advice}: ${runCommand(some, result)}`, `  in ${result.folder}`];
+  };
   const labelOf = ({ outcome, isKnown }: Finding): string =>
     outcome === 'inconclusive' ? 'not confirmed' : isKnown ? 'still fails' : 'found';
   return [
@@ -218,8 +237,8 @@ export function closingLines(
     ]),
     ...notes.map(({ title, file }) => `note: ${title}  ${file}`),
     ...questions.map((question) => questionText(question, format)),
-    ...(failed === '' ? [] : [`next: fix the application until this passes: clusterctl chaos run ${failed}`]),
-    ...(unconfirmed === '' ? [] : [`next: see whether this fails again: clusterctl chaos run ${unconfirmed}`]),
+    ...next('failed', 'fix the application until this passes'),
+    ...next('inconclusive', 'see whether this fails again'),
     ...(questions.length === 0 ? [] : ['next: search again with one of the two answers to each question']),
   ];
 }

@@ -15,7 +15,7 @@ import type { Totals } from './totals.ts';
 import { openWorkOf, outcomeOf, type Trials } from './verdict.ts';
 
 export type ResultFields = Required<Pick<Exploration, 'summaryLines'>> &
-  Omit<Exploration, 'version' | 'name' | 'project' | 'seed' | 'learned' | 'actions'>;
+  Omit<Exploration, 'version' | 'name' | 'project' | 'command' | 'folder' | 'flags' | 'seed' | 'learned' | 'actions'>;
 
 interface Searched {
   readonly drivers: readonly Driver[];

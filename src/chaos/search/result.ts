@@ -2,6 +2,7 @@
 
 import { counted } from '../../base/english.ts';
 import { type Qualifier, qualifierLine, textsOf } from '../../base/qualifier.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import type { CallPhase } from '../../faults/model/call.ts';
 import { etcdUseClauses } from '../etcd-uses.ts';
 import type { CallSequence } from '../result/call-sequence.ts';
@@ -19,6 +20,12 @@ export interface Exploration extends Totals {
   readonly version: 1;
   readonly name: string;
   readonly project: string;
+  /** The command line that repeats the search. */
+  readonly command: string;
+  /** The working folder, in which all commands work. */
+  readonly folder: string;
+  /** What `chaos run` needs for a found scenario. */
+  readonly flags: readonly string[];
   /** What qualifies the outcome. */
   readonly qualifiers: readonly Qualifier[];
   /**
@@ -150,6 +157,11 @@ export function warningsAndHints({ qualifiers }: Pick<Exploration, 'qualifiers'>
   return qualifiers.filter(({ level }) => level !== 'blocker');
 }
 
+/** Returns the command that runs the scenarios of these findings. */
+export function runCommand(findings: readonly Finding[], { flags }: Pick<Exploration, 'flags'>): string {
+  return `clusterctl chaos run ${[...findings.map(({ file }) => file), ...flags].map(shellWord).join(' ')}`;
+}
+
 export function rateText({ failures, runs, repeated }: Finding): string {
   return `${failures} of ${runs}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
 }
@@ -185,6 +197,9 @@ export function suitesOf({
   qualifiers,
   questions = [],
   probes,
+  findings,
+  command,
+  flags,
 }: Exploration): readonly ScenarioResult[] {
   if (first === undefined) return [];
   const survived = trials.filter((trial) => trial.outcome === 'passed' && trial.phase !== 'sequence');
@@ -212,5 +227,13 @@ export function suitesOf({
       }),
     ),
   ];
-  return [{ ...first, checks: [...first.checks, ...checks] }, ...found];
+  const failed = findings.filter((finding) => finding.outcome === 'failed');
+  return [
+    {
+      ...first,
+      command: failed.length === 0 ? command : runCommand(failed, { flags }),
+      checks: [...first.checks, ...checks],
+    },
+    ...found,
+  ];
 }

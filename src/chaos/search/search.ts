@@ -20,6 +20,8 @@ export interface SearchRequest extends LabOptions {
   readonly forMs: number;
   /** The folder for the scenarios that are found. */
   readonly out: string;
+  /** The command line that repeats the search. */
+  readonly command: string;
   readonly findingsMax?: number | undefined;
   readonly shard?: Shard | undefined;
   /** What a Raft is steered through. */

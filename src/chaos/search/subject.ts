@@ -46,6 +46,8 @@ export interface Additions extends Script {
   readonly seed: number;
   /** The folder of the subject's commands, as seen from the new file. */
   readonly cwd: string;
+  /** `cwd` is relative to the working folder instead, because the new file is part of the evidence. */
+  readonly isPortable?: boolean | undefined;
   /** Is added to the answers of atomic actions, so that a found scenario is about its own finding. */
   readonly mayRemain?: readonly string[];
   readonly comment?: readonly string[];
@@ -129,6 +131,7 @@ export function scenarioText(
     hasRaces,
     seed,
     cwd,
+    isPortable,
     settleMs,
     isQuiet = false,
     demandsNoProgress = false,
@@ -191,12 +194,13 @@ export function scenarioText(
     document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));
   if (!isQuiet && awaitEtcd !== undefined && !document.has('awaitEtcd'))
     document.set('awaitEtcd', document.createNode(writtenAwaitEtcd(awaitEtcd), { flow: true }));
-  for (const key of ['name', 'explore', 'steps', 'passwordsFrom', 'rounds']) document.delete(key);
+  for (const key of ['name', 'explore', 'steps', 'passwordsFrom', 'relativeTo', 'rounds']) document.delete(key);
   const { notData } = scenario.explore;
   if (notData.length > 0) document.setIn(['explore', 'notData'], document.createNode(notData, { flow: true }));
   if (hasRaces) document.setIn(['explore', 'races'], 'true');
   const added = {
     cwd,
+    ...(isPortable && { relativeTo: 'command' }),
     seed: String(seed),
     ...(rounds !== undefined && { rounds: String(rounds) }),
     fair: 'true',

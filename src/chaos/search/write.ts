@@ -14,6 +14,7 @@ import { writeDerivedScenario } from '../scenario-file.ts';
 import { explain } from './cause.ts';
 import { runsWanted } from './confirm.ts';
 import { findingOf } from './finding.ts';
+import { copyFound, isInEvidence } from './found-copies.ts';
 import type { Ran } from './lab.ts';
 import type { Failure, Phase } from './phase.ts';
 import { unwrittenFlags } from './process-lab.ts';
@@ -27,6 +28,8 @@ interface FindingOptions {
   readonly redactor: Redactor;
   /** The folder for the scenarios that are found. */
   readonly out: string;
+  /** The folder of the search's evidence. */
+  readonly folder: string;
   /** The run without faults. */
   readonly baseline: Ran;
   /** The scenario that an earlier search has written for this failure. No other scenario is written then. */
@@ -38,7 +41,7 @@ interface FindingOptions {
 export function writeFinding(
   failure: Failure,
   phase: Phase,
-  { subject, redactor, out, baseline, knownFile: sameFile, previous }: FindingOptions,
+  { subject, redactor, out, folder, baseline, knownFile: sameFile, previous }: FindingOptions,
 ): Redacted<Finding> {
   const knownFile = sameFile ?? (previous?.isKnown ? previous.file : undefined);
   const { writes } = failure.symptom;
@@ -57,7 +60,7 @@ export function writeFinding(
     ...findingScript(failure, phase),
     seed: failure.ran.result.seed,
     rounds: roundsFor(failure, phase),
-    ...headingOf(finding, subject, causeLine(failure, phase)),
+    ...headingOf(finding, subject, causeLine(failure, phase), isInEvidence(out, folder)),
   };
   // A full disk or a kill must not destroy the last form.
   const file = previous === undefined ? finding.file : `${finding.file}.${process.pid}.new`;
@@ -91,7 +94,12 @@ function freeScenarioPath(out: string, name: string): string {
   return fileOf(number);
 }
 
-function headingOf(finding: Redacted<Finding>, subject: Subject, cause: string): Pick<Additions, 'cwd' | 'comment'> {
+function headingOf(
+  finding: Redacted<Finding>,
+  subject: Subject,
+  cause: string,
+  isPortable: boolean,
+): Pick<Additions, 'cwd' | 'isPortable' | 'comment'> {
   // Details and log lines may contain secrets, and this file is meant to be committed.
   const comment = [
     `${finding.title}.`,
@@ -105,16 +113,38 @@ function headingOf(finding: Redacted<Finding>, subject: Subject, cause: string):
     cause,
     `${rerunHeading}${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,
   ];
-  const cwd = relative(dirname(finding.file), folderOf(subject.scenario, subject.file)) || '.';
-  return { cwd, comment };
+  const cwd = relative(isPortable ? '' : dirname(finding.file), folderOf(subject.scenario, subject.file)) || '.';
+  return { cwd, isPortable, comment };
 }
 
-export function writeReport(result: Redacted<Exploration>, folder: string): void {
+/** `out` is the folder of the found scenarios. The pages name the copies of those in the evidence. */
+export function writeReport(result: Redacted<Exploration>, folder: string, out: string): void {
+  const shown = withCopies(result, copyFound([...result.findings, ...(result.notes ?? [])], out, folder));
   const files = {
     'result.json': `${JSON.stringify(result, null, 2)}\n`,
-    'junit.xml': junitXml(suitesOf(result)),
-    'summary.md': explorationMarkdown(result),
-    'report.html': explorationHtml(result),
+    'junit.xml': junitXml(suitesOf(shown)),
+    'summary.md': explorationMarkdown(shown),
+    'report.html': explorationHtml(shown),
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+}
+
+function withCopies(result: Exploration, copies: ReadonlyMap<string, string>): Exploration {
+  const copied = <T extends { readonly file: string }>(item: T): T => ({
+    ...item,
+    file: copies.get(item.file) ?? item.file,
+  });
+  const named = <T extends { readonly finding: string | null }>(item: T): T => ({
+    ...item,
+    finding: copies.get(item.finding ?? '') ?? item.finding,
+  });
+  const { findings, notes, scenarios, trials, databases } = result;
+  return {
+    ...result,
+    findings: findings.map(copied),
+    scenarios: scenarios.map(copied),
+    trials: trials.map(named),
+    ...(notes && { notes: notes.map(copied) }),
+    ...(databases && { databases: databases.map((row) => ({ ...row, cells: row.cells.map(named) })) }),
+  };
 }

@@ -10,6 +10,7 @@ import { formatProblem } from '../../base/files/problem.ts';
 import { type Hint, mergedPolicy, qualifier } from '../../base/qualifier.ts';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { createEvidenceFolder } from '../../chaos/evidence/folder.ts';
 import { hasPasswords } from '../../chaos/evidence/scenario-copy.ts';
@@ -190,6 +191,9 @@ async function search(
     seed,
     folder,
     out: flags.out ?? outDefault,
+    command: ['clusterctl', ...process.argv.slice(2), ...(flags.seed === null ? [`--seed=${seed}`] : [])]
+      .map(shellWord)
+      .join(' '),
     keepsAll: flags.report !== null,
     forMs: flags.plan ? 0 : (flags.for ?? forDefaultMs),
     jobs: flags.plan ? 1 : flags.jobs,
@@ -229,7 +233,7 @@ function conclude(
   const { outcome, summary, summaryLines = [summary] } = result;
   const isKept = flags.report !== null || outcome !== 'passed' || result.notes !== undefined;
   try {
-    if (isKept) writeReport(result, folder);
+    if (isKept) writeReport(result, folder, flags.out ?? outDefault);
     else rmSync(folder, { recursive: true });
   } catch (error) {
     complain(qualifier('incomplete-evidence', `cannot write the report to ${folder}: ${messageOf(error)}`));

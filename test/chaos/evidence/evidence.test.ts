@@ -146,30 +146,36 @@ it('gives the job page the verdict, the operations, and the time without a leade
 
 **fault kill leader --for 3s (line 6)** is inconclusive: no effect
 
-9 s · 3 members (bundled 3.6.5) · seed 7
-
-Nobody led for 1.25 s. The leader changed 2 times.
-
 Run it again:
 
 \`\`\`sh
 clusterctl chaos run 'leader'\\''s loss.yaml' --seed 7
 \`\`\`
+
+9 s · 3 members (bundled 3.6.5) · seed 7
+
+Nobody led for 1.25 s. The leader changed 2 times.
 `);
 });
 
-it('leads with a failed step, although all checks passed, and then with the last lines of the application', () => {
+it('leads with a failed step, although all checks passed, with new log lines and the command, and ends with the last lines', () => {
   const output = [{ name: 'app', lines: ['```', 'Error: THE CAUSE'] }];
   const failed = {
     ...result,
     steps: [step('run exit 1', 4, 'failed', 'exited')],
     checks: result.checks.slice(1),
     output,
+    excerpts: [{ name: 'app', lines: ['Error: NEW'] }],
   };
   const page = reportHtml({ result: failed, story: null, elections: [], load: null, files: [] });
-  expect(page).toMatch(/failed<\/span> · run exit 1 \(line 4\)<.*Error: THE CAUSE.*id="checks"/s);
-  expect(summaryMarkdown(failed, null).split('\n\n').slice(1, 4)).toEqual([
+  expect(page).toMatch(
+    /failed<\/span> · run exit 1 \(line 4\)<.*clusterctl chaos run.*Error: NEW.*id="checks".*Error: THE CAUSE/s,
+  );
+  const blocks = summaryMarkdown(failed, null).trim().split('\n\n');
+  expect([...blocks.slice(1, 4), ...blocks.slice(-2)]).toEqual([
     '**run exit 1 (line 4)** failed: exited',
+    '```text\napp | Error: NEW\n```',
+    'Run it again:',
     'The last 2 lines of app:',
     '````text\n```\nError: THE CAUSE\n````',
   ]);

@@ -106,6 +106,7 @@ it('20 operations, 40 events, 9 disks and 9 failed checks end within 30 lines, w
     ...result,
     memberEvents: elections,
     checks: nine.map((name) => ({ ...stale, name, witness })),
+    folder: '/shop',
     disks: nine.map((name) => disk(name, '--- cut ---', 'journal lost 9 bytes')),
     faults: nine.map((name) => ({ type: 'pause', command: `pause ${name}`, text: '', fromMs: 10, toMs: 20 })),
   };
@@ -120,7 +121,7 @@ it('20 operations, 40 events, 9 disks and 9 failed checks end within 30 lines, w
   write.mockRestore();
 
   expect(lines.slice(-30).join('\n')).toMatch(
-    /^Failure: .*also failed: n1.*repeat it: clusterctl chaos run s.yaml --seed 7\nfailed; .*\nCause: n0/ms,
+    /^Failure: .*also failed: n1.*repeat it: clusterctl chaos run s.yaml --seed 7\n +in \/shop\nfailed; .*\nCause: n0/ms,
   );
 });
 

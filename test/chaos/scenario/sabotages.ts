@@ -196,6 +196,7 @@ export const settings = {
     'rounds',
     'seed',
     'cwd',
+    'relativeTo',
     'passwordsFrom',
     'fair',
     'fileCalls',

@@ -120,7 +120,7 @@ describe('a search that runs out of time', () => {
     const verdict = await simulateSearch({ ...slow, commits, calls: commits });
     expect(verdict).toMatchObject({ outcome: 'inconclusive', findings: [{ repeated: false, file: 'order' }] });
     expect(inconclusiveLines(verdict)).toEqual([]);
-    expect(closingLines(verdict)).toEqual(
+    expect(closingLines({ ...verdict, flags: [], folder: '/shop' })).toEqual(
       expect.arrayContaining([
         expect.stringMatching(/^not confirmed: half done when web loses the response to commit 1 .* order$/),
         'next: see whether this fails again: clusterctl chaos run order',

@@ -47,7 +47,7 @@ const trial = (action: string, what: string) => `steps: [{ action: ${action}, un
 describe('an atomic action', () => {
   it('gets one finding on one stack, with the log of its trial, when two writes lack a transaction', async (context) => {
     const only = 'explore: { only: [call --lose-response, call --lose-request] }';
-    const { chaos, read } = shop(context, 'order', `settle: 0s\n${only}`);
+    const { chaos, read, repeatsElsewhere } = shop(context, 'order', `settle: 0s\n${only}`);
     expect(await chaos('explore shop.yaml --report report', 1)).toMatch(
       /will leave test rows.*POST \/orders\n +✗ unsafe gap {2}\S+ {2}missing \S/s,
     );
@@ -63,7 +63,9 @@ describe('an atomic action', () => {
     expect(read('starts.log')).toBe('xx');
     expect(read('report/report.html')).toContain('missing: POST /items');
     expect(read('report/report.html')).toMatch(/Node [\d.]+(, as root)?; link faults: /);
-    expect(await chaos('run found/order-1.yaml', 1)).toContain('half done');
+    await repeatsElsewhere('report');
+    const [, ofTrial = ''] = /clusterctl chaos (run .*)/.exec(read('report/trial-1/summary.md')) ?? [];
+    expect(await chaos(ofTrial, 1)).toContain('half done');
   });
 
   it('is judged under a fault of another step', async (context) => {

@@ -87,10 +87,10 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
       },
     ]);
     expect(read('found/page-1.yaml')).toMatch(/^# page stays down after store is killed\.\n/);
-    expect(read('report/report.html')).toContain('class="failed" title="store is killed');
-    expect(read('junit.xml')).toContain('Run it again: clusterctl chaos run found/page-1.yaml');
+    expect(read('report/report.html')).toContain('page stays down after store is killed');
+    expect(read('junit.xml')).toContain(': clusterctl chaos run report/found/page-1.yaml');
     await Promise.all([
-      exitsWith(1, chaos('run found --fail-fast', 'gives up')),
+      exitsWith(1, chaos('run report/found/page-1.yaml --fail-fast', 'gives up')),
       exitsWith(0, chaos('run found/page-1.yaml')),
     ]);
   });

@@ -106,7 +106,8 @@ it('runs the scenarios at every depth of a pattern with **, or refuses it under 
   const code = runAction({ scenarios: 'deep/**/*.yaml', clusterctl: standIn('echo "$@" > words') });
   const hasGlobstar = spawnSync('bash', ['-c', 'shopt -s globstar']).status === 0;
   expect(code).toBe(hasGlobstar ? 0 : 2);
-  if (hasGlobstar) expect(readFileSync(join(folder, 'words'), 'utf8')).toContain(`run ${files.join(' ')} --report`);
+  if (hasGlobstar)
+    expect(readFileSync(join(folder, 'words'), 'utf8')).toContain(`run ${files.join(' ')} --discard-data --report`);
 });
 
 it('does not publish the summary of an earlier run, and does not delete it', () => {

@@ -7,8 +7,8 @@ it.skipIf(whyNoTap !== null)(
   `the search finds a store that cannot start after a torn record, and shows its disk${whyNoTap ?? ''}`,
   { timeout: 300_000 },
   async (context) => {
-    const { chaos } = chaosProject(context, flawedStoreFiles('trusts-tail', ['kill --keep first']));
-    const output = await chaos('explore set.yaml --jobs 1 --for 1h --max-findings 1', 1);
+    const { chaos, repeatsElsewhere } = chaosProject(context, flawedStoreFiles('trusts-tail', ['kill --keep first']));
+    const output = await chaos('explore set.yaml --jobs 1 --for 1h --max-findings 1 --report report', 1);
     context
       .expect(output)
       .toContain('db does not start again after db loses power before sync 1 of log, and keeps only');
@@ -16,5 +16,6 @@ it.skipIf(whyNoTap !== null)(
       .expect(output)
       .toMatch(/write log \(9003 bytes\)\s+--- cut before sync log ---\s+lost unsynced writes to log/);
     context.expect(output).toContain('SyntaxError');
+    await repeatsElsewhere('report');
   },
 );

@@ -1,8 +1,9 @@
 /** A project in a temporary folder, for the tests of `clusterctl chaos`. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, type TestContext } from 'vitest';
+import type { Exploration } from '../../../src/chaos/search/result.ts';
 import { Run } from '../supervisor-harness.ts';
 
 const bin = join(import.meta.dirname, '../../../bin/clusterctl');
@@ -11,13 +12,13 @@ const bin = join(import.meta.dirname, '../../../bin/clusterctl');
 export const defaultRecovery = { CLUSTERCTL_RECOVERY: '' };
 
 export function chaosProject(
-  { onTestFinished }: TestContext,
+  context: TestContext,
   files: Readonly<Record<string, string>>,
   env: Readonly<Record<string, string>> = {},
 ) {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const remove = () => rmSync(folder, { recursive: true, force: true });
-  onTestFinished(remove);
+  context.onTestFinished(remove);
   mkdirSync(join(folder, 'run'));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   const start = (words: string): Run =>
@@ -25,10 +26,21 @@ export function chaosProject(
       { folder, bin, remove },
       { cwd: folder, args: ['chaos', ...words.split(' ')], env: { ...env, TMPDIR: folder } },
     );
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
   return {
     folder,
     start,
-    read: (file: string) => readFileSync(join(folder, file), 'utf8'),
+    read,
+    /** Asserts that the first command in the evidence of a search repeats the first finding, in a checkout that has only that evidence. */
+    async repeatsElsewhere(evidence: string): Promise<void> {
+      const { findings }: Exploration = JSON.parse(read(`${evidence}/result.json`));
+      const [command = '', words = ''] = /clusterctl chaos (run .*)/.exec(read(`${evidence}/summary.md`)) ?? [];
+      expect(read(`${evidence}/report.html`)).toContain(command);
+      expect(read(`${evidence}/junit.xml`)).toContain(command);
+      const other = chaosProject(context, files, env);
+      cpSync(join(folder, evidence), join(other.folder, evidence), { recursive: true });
+      expect(await other.chaos(`${words} --fail-fast`, 1)).toContain(`failed        ${findings[0]?.check}: `);
+    },
     /** Asserts the exit code, and resolves to all output. */
     async chaos(words: string, expectedCode: number): Promise<string> {
       const run = start(words);

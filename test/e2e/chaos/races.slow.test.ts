@@ -41,8 +41,10 @@ explore: { only: [race same] }`;
       'tickets.mjs': limited,
       'add.yaml': scenario,
     };
-    const output = await chaosProject(context, files).chaos('explore add.yaml', 1);
+    const { chaos, repeatsElsewhere } = chaosProject(context, files);
+    const output = await chaos('explore add.yaml --report report', 1);
     expect(output).toMatch(/✗ lost update.*\/buckets.*✗ done twice.*2 items in \/users/s);
+    await repeatsElsewhere('report');
   });
 
   it('show a holder that stalls, until its write is fenced', async (context) => {

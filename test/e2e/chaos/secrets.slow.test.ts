@@ -33,7 +33,7 @@ describe.concurrent('a secret', { timeout: 240_000 }, () => {
     expect(filesWithMarker(join(folder, 'out'))).toEqual([]);
   });
 
-  it('that the application logs and returns in any encoding is only in the raw logs', async (test) => {
+  it('that the application logs and returns in any encoding is nowhere in the evidence', async (test) => {
     const { chaos, folder, read } = chaosProject(test, {
       Procfile: 'api: node api.cjs\nweb: node web.cjs',
       '.env': `PAYMENT_API_KEY='${marker}/"a'\nDB_URL=db://ann:${marker}-b@db`,
@@ -58,7 +58,7 @@ explore: { only: [call --lose-response] }`,
       expect(output).toMatch(/error \*{3} \*{3} "\*{3}" bWU6\*{3} \*{3} \*{3}/);
       expect(output).not.toContain(marker);
     }
-    expect(filesWithMarker(join(folder, 'out')).filter((path) => !path.includes('/logs/'))).toEqual([]);
+    expect(filesWithMarker(join(folder, 'out'))).toEqual([]);
   });
 
   it('of a scenario is not in the evidence of a failed run', async (test) => {

@@ -72,11 +72,15 @@ describe.skipIf(programOnPath('redis-server') === null)('stale-primary (needs re
   }, async (context) => {
     const scenario =
       'actions: { order: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", atomic: true, settleWithin: 2s } }';
-    const { chaos, read } = await projectOf(context, scenario);
-    const output = await chaos('explore s.yaml --only stale-primary --for 2m --jobs 1 --max-findings 1', 1);
+    const { chaos, read, repeatsElsewhere } = await projectOf(context, scenario);
+    const output = await chaos(
+      'explore s.yaml --only stale-primary --for 2m --max-findings 1 --jobs 1 --report report',
+      1,
+    );
     expect(output).toMatch(
       /managed failover\n {2}cache {3}✗ order stays down\nfound: .*\n {2}web holds 1 read-only connection to cache/,
     );
+    await repeatsElsewhere('report');
     const found = read('found/stale-primary-cache-1.yaml');
     expect(found).toContain('{ action: order, recovers: true }');
     const mended = await projectOf(context, found.replace(/^(?:cluster|cwd): .*\n/gm, ''), { MENDED: '1' });

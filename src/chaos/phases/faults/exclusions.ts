@@ -113,7 +113,10 @@ async function lintError(subject: Subject, steps: readonly WrittenStep[]): Promi
   const key = JSON.stringify(steps);
   if (!known.has(key)) {
     const { file, flags, scenario } = subject;
-    const parsed = parseScenario(file, scenarioText(subject, { steps, seed: 0, cwd: scenario.cwd }));
+    const parsed = parseScenario(
+      file,
+      scenarioText(subject, { steps, seed: 0, cwd: scenario.cwd, isPortable: scenario.isPortable }),
+    );
     const [problem] = parsed.ok ? await scenarioProblems(parsed.value, file, flags) : parsed.error;
     known.set(key, problem?.message ?? null);
   }

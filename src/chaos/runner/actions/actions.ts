@@ -334,8 +334,8 @@ export class Actions {
     const violation = report.value.violation ?? atomic?.violation ?? null;
     this.#record(violation);
     if (violation !== null) {
-      const { outcome, when, name: check } = judge(violation);
-      return { outcome, when, detail: `${name} ${reported}, and the check "${check}" did not pass` };
+      const { outcome, when, name: check, detail } = judge(violation);
+      return { outcome, when, detail: `${name} ${reported}, and the check "${check}" did not pass: ${detail}` };
     }
     return miss === null
       ? {

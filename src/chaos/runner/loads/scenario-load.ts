@@ -20,7 +20,7 @@ import { type AwaitedGap, beyondLimitMs, type PendingHeal } from '../faults/heal
 import { topologyOf } from '../faults/observed-run.ts';
 import { gapEndedByHeal, uncheckedCluster, whileQuorumIsLeft } from '../faults/under-fault.ts';
 import { inconclusive } from '../judge.ts';
-import type { ScenarioRequest } from '../request.ts';
+import type { OpenRequest } from '../request.ts';
 import { commandLoad } from './command-load.ts';
 import { etcdLoad } from './etcd-load.ts';
 import { HistoryCoverage } from './history-coverage.ts';
@@ -44,7 +44,7 @@ function createLoad<Type extends keyof Choices>(choice: Choices[Type] & { type: 
 const interruptedBytesMax = 32 * 2 ** 20;
 
 export class ScenarioLoad implements FailoverClient, MemberClient {
-  readonly #request: ScenarioRequest;
+  readonly #request: OpenRequest;
   readonly #context: StepContext;
   #load: Load | null = null;
   /**
@@ -54,7 +54,7 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
   #startMs = 0;
   #onWritten = (_span: Span) => {};
 
-  constructor(request: ScenarioRequest, context: StepContext) {
+  constructor(request: OpenRequest, context: StepContext) {
     this.#request = request;
     this.#context = context;
     context.gapSources.push((heal) => this.#gapsBefore(heal));
@@ -95,7 +95,7 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
   }
 
   get #history(): string {
-    return join(this.#request.folder, 'history.jsonl');
+    return join(this.#request.rawFolder, 'history.jsonl');
   }
 
   get #restores(): number {

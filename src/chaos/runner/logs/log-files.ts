@@ -1,7 +1,9 @@
-/** Keeps what the processes of a run print, in a file for each. */
+/** Keeps what the processes of a run print, in a file for each, without the secrets. */
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Redactor } from '../../../base/redactor.ts';
 import type { Run } from '../../../run/run.ts';
+import { redactedLines } from '../../evidence/redacted-copy.ts';
 import { gistOf, gistSourceLines, lastLinesOf, shortLine, textLines } from './log-tail.ts';
 
 export class LogFiles {
@@ -11,13 +13,13 @@ export class LogFiles {
   readonly #listening = new AbortController();
 
   /** `folder` exists. A log that cannot be written ends there, because the scenario is worth more. */
-  constructor(run: Pick<Run, 'listen' | 'allUnfinished'>, folder: string) {
+  constructor(run: Pick<Run, 'listen' | 'allUnfinished'>, folder: string, redactor: Redactor) {
     this.#run = run;
     this.#folder = folder;
     const write = (name: string, block: Buffer) => {
       const file = this.#files.get(name) ?? openSync(this.#pathOf(name), 'a');
       this.#files.set(name, file);
-      writeSync(file, block);
+      writeSync(file, redactedLines(block, redactor));
     };
     run.listen((name, block) => {
       try {
@@ -38,6 +40,13 @@ export class LogFiles {
     const whole = this.#files.has(name) ? lastLinesOf(this.#pathOf(name), count) : [];
     const unfinished = this.#run.allUnfinished().filter((line) => line.name === name);
     return [...whole, ...unfinished.flatMap(({ bytes }) => textLines(bytes.toString()).map(shortLine))].slice(-count);
+  }
+
+  /** Returns the lines of a process before and after this byte offset, as far as they can explain a failure. */
+  linesAround(name: string, offset: number): readonly [before: readonly string[], after: readonly string[]] {
+    if (!this.#files.has(name)) return [[], []];
+    const path = this.#pathOf(name);
+    return [lastLinesOf(path, gistSourceLines, 0, offset), lastLinesOf(path, gistSourceLines, offset)];
   }
 
   /** Returns the size of each process's log, in bytes. */

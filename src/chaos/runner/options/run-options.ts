@@ -54,8 +54,8 @@ export function runOptionsOf(scenario: Scenario, file: string, flags: ClusterFla
 }
 
 /** Returns the folder in which the commands of a scenario run. */
-export function folderOf({ cwd }: Scenario, file: string): string {
-  return resolve(dirname(file), cwd);
+export function folderOf({ cwd, isPortable }: Scenario, file: string): string {
+  return isPortable ? resolve(cwd) : resolve(dirname(file), cwd);
 }
 
 /** `cwd` is the folder of the scenario. */

@@ -242,6 +242,9 @@ describe('a search', () => {
       version: 1,
       name: 'explore',
       project: 'shop',
+      command: 'clusterctl chaos explore',
+      folder: '/shop',
+      flags: [],
       qualifiers: [],
       caveats: [],
       gaps: [],
@@ -256,10 +259,10 @@ describe('a search', () => {
       checks: [],
       probes: [],
     });
-    expect(page).toContain('class="failed" title="redis is killed: probe page: down: &lt;script&gt;"');
-    expect(page).toContain('class="passed" title="web is killed: survived"');
-    expect(page).toContain('class="not-tried"');
-    expect(page).toMatch(/<h1>shop<.*Findings.*web \| &lt;script.*Single faults/s);
+    expect(page).toContain('redis is killed: probe page: down: &lt;script&gt;');
+    expect(page).toMatch(/survived.*web is killed/);
+    expect(page).toMatch(/<summary>not tried: \d+ trials of <code>pause/);
+    expect(page).toMatch(/<h1>shop<.*web \| &lt;script.*Trials/s);
     expect(page).not.toMatch(/<script>|CALLER|SERVER|PROCESS/);
   });
 });

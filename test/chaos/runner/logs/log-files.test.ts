@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { Redactor } from '../../../../src/base/redactor.ts';
 import { LogFiles } from '../../../../src/chaos/runner/logs/log-files.ts';
 
 it('keeps the logs of processes whatever their names are', () => {
@@ -11,7 +12,7 @@ it('keeps the logs of processes whatever their names are', () => {
     for (const name of ['web/api', 'db']) if (!signal.aborted) onMessage(name, Buffer.from('up\n'));
   };
   try {
-    new LogFiles({ listen, allUnfinished: () => [] }, folder).close();
+    new LogFiles({ listen, allUnfinished: () => [] }, folder, new Redactor([])).close();
     expect(readdirSync(folder)).toEqual(['db.log', 'web%2Fapi.log']);
   } finally {
     rmSync(folder, { recursive: true });
@@ -28,7 +29,11 @@ it.each([
 ])('the last words of node -e %j are %j, not the version of Node', (script, words) => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const { stderr } = spawnSync(process.execPath, ['-e', script]);
-  const logs = new LogFiles({ listen: (onMessage) => onMessage('web', stderr), allUnfinished: () => [] }, folder);
+  const logs = new LogFiles(
+    { listen: (onMessage) => onMessage('web', stderr), allUnfinished: () => [] },
+    folder,
+    new Redactor([]),
+  );
   try {
     expect(logs.lastWords('web')).toBe(words);
   } finally {

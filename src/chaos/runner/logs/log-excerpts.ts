@@ -1,12 +1,12 @@
 /** Chooses the few lines of each log that may explain a failure. Pure. */
 
-import { counted } from '../../base/english.ts';
-import { groupBy } from '../../base/group-by.ts';
-import { abridged } from '../../base/shortened.ts';
-import { maskPasswords } from '../../base/shown-url.ts';
-import type { ProcessOutput } from '../result/result.ts';
-import { crashErrorOf, crashFramesOf, errorWord } from '../runner/logs/crash-error.ts';
-import { shapeOf } from '../runner/logs/line-shape.ts';
+import { counted } from '../../../base/english.ts';
+import { groupBy } from '../../../base/group-by.ts';
+import { abridged } from '../../../base/shortened.ts';
+import { maskPasswords } from '../../../base/shown-url.ts';
+import type { ProcessOutput } from '../../result/result.ts';
+import { crashErrorOf, crashFramesOf, errorWord } from './crash-error.ts';
+import { shapeOf } from './line-shape.ts';
 
 export interface FailedLog extends ProcessOutput {
   /** If `lines` continue after the verdict: the last lines before the verdict. Empty if those lines are unknown. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { logExcerpts } from '../../../src/chaos/search/log-excerpts.ts';
+import { logExcerpts } from '../../../../src/chaos/runner/logs/log-excerpts.ts';
 
 const web = (...lines: string[]) => [{ name: 'web', lines }];
 

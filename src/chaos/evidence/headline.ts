@@ -1,0 +1,12 @@
+/** What the headlines of all reports add to a verdict. Pure. */
+import { counted } from '../../base/english.ts';
+import type { Qualifier } from '../../base/qualifier.ts';
+
+/** Returns a text such as ` · 2 warnings, 1 of them accepted`, or nothing. */
+export function warningsClause(qualifiers: readonly Qualifier[]): string {
+  const warnings = qualifiers.filter(({ level }) => level === 'warning');
+  const accepted = warnings.filter(({ isAccepted }) => isAccepted).length;
+  if (warnings.length === 0) return '';
+  if (accepted === warnings.length) return ` · ${counted(accepted, 'accepted warning')}`;
+  return ` · ${counted(warnings.length, 'warning')}${accepted === 0 ? '' : `, ${accepted} of them accepted`}`;
+}

@@ -1,0 +1,88 @@
+/** The pages of a failed search and of a failed scenario, in Chromium. */
+import { execFile, spawnSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { expect, it } from 'vitest';
+import { z } from 'zod';
+import { chaosProject } from '../../e2e/chaos/project.ts';
+
+const hasChromium = spawnSync('chromium', ['--version']).status === 0;
+const screens = [
+  { width: 1280, height: 800 },
+  { width: 390, height: 844 },
+] as const;
+
+const view = z.object({
+  /** The text that is visible without scrolling. */
+  firstScreen: z.string(),
+  overflow: z.number(),
+  tooltips: z.number(),
+  hiddenHeadings: z.number(),
+  links: z.array(z.string()),
+});
+
+/** Runs in a page that shows the report in frames, because Chromium's window cannot be as narrow as a phone. */
+const measure = `onload = () => document.body.textContent = encodeURIComponent(JSON.stringify(Array.from({ length: frames.length }, (_, at) => {
+  const { document: page, innerWidth, innerHeight } = frames[at];
+  const all = (selector) => [...page.querySelectorAll(selector)];
+  return {
+    firstScreen: all('h1, h3, p, pre').filter((one) => one.getBoundingClientRect().bottom <= innerHeight).map((one) => one.innerText).join('\\n'),
+    overflow: Math.max(0, page.documentElement.scrollWidth - innerWidth),
+    tooltips: all('body [title], body title').length,
+    hiddenHeadings: all('.grid thead').filter((one) => one.getBoundingClientRect().height < 10).length,
+    links: all('a').map((one) => one.href),
+  };
+})))`;
+
+async function viewsOf(page: string, folder: string): Promise<readonly z.infer<typeof view>[]> {
+  const frames = screens.map(
+    ({ width, height }) => `<iframe src="${pathToFileURL(page)}" width="${width}" height="${height}"></iframe>`,
+  );
+  writeFileSync(join(folder, 'frames.html'), `<script>${measure}</script>${frames.join('')}`);
+  const flags = [
+    ...['--headless', '--no-sandbox', '--disable-gpu', '--no-first-run', '--user-data-dir=profile'],
+    ...['--disable-background-networking', '--disable-component-update', '--allow-file-access-from-files'],
+  ];
+  const { stdout } = await promisify(execFile)('chromium', [...flags, '--dump-dom', 'frames.html'], { cwd: folder });
+  const views = JSON.parse(decodeURIComponent(/<body>(.*)<\/body>/s.exec(stdout)?.[1] ?? ''));
+  return z.array(view).length(screens.length).parse(views);
+}
+
+function isBroken(link: string): boolean {
+  const { hash } = new URL(link);
+  const file = fileURLToPath(link);
+  return !existsSync(file) || (hash !== '' && !readFileSync(file, 'utf8').includes(`id="${hash.slice(1)}"`));
+}
+
+it.skipIf(!hasChromium)('the first screen has the cause and the command (needs chromium)', async (context) => {
+  const example = (name: string): string =>
+    readFileSync(join(import.meta.dirname, '../../../examples/chaos/double-charge', name), 'utf8');
+  const { folder, chaos } = chaosProject(context, {
+    ...Object.fromEntries(
+      ['Procfile', 'clusterctl.yaml', 'payments.mjs', 'shop.mjs'].map((name) => [name, example(name)]),
+    ),
+    's.yaml': `cluster: { procfile: Procfile }
+actions: { pay: { http: "POST http://localhost:$CLUSTERCTL_PORT_WEB/orders/$CLUSTERCTL_ACTION_ID", atomic: true, settleWithin: 1s } }
+settle: 0s
+explore: { only: [call --lose-response] }`,
+  });
+  await chaos('explore s.yaml --report search', 1);
+  await chaos('run found/pay-1.yaml --report run', 1);
+
+  const pages = [
+    { page: 'search', command: 'search/found/pay-1.yaml', link: 'search/trial-1' },
+    { page: 'search/trial-1', command: 'search/trial-1/scenario.yaml', link: 'search' },
+    { page: 'run', command: 'found/pay-1.yaml' },
+  ];
+  for (const { page, command, link } of pages)
+    for (const { firstScreen, links, ...flaws } of await viewsOf(join(folder, page, 'report.html'), folder)) {
+      expect(firstScreen).toMatch(/failed.*done twice.*(?:loses the response|--lose-response)/s);
+      expect(firstScreen).toContain(`clusterctl chaos run ${command}`);
+      expect(firstScreen).toContain(` in ${folder}`);
+      expect(flaws).toEqual({ overflow: 0, tooltips: 0, hiddenHeadings: 0 });
+      expect(links.filter(isBroken)).toEqual([]);
+      if (link !== undefined) expect(links).toContain(pathToFileURL(join(folder, link, 'report.html')).href);
+    }
+});
