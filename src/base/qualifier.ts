@@ -262,13 +262,14 @@ const table = {
   'env-line': {
     level: 'hint',
     isWarningOutsideTests: true,
-    meaning: 'a line of an env file has no effect',
+    meaning: 'a line of an env file has no effect; in a test, a line that is no assignment is an error',
     remedy: 'correct the line, or move the variable into `clusterctl.yaml`',
   },
   'unset-variable': {
     level: 'hint',
     isWarningOutsideTests: true,
-    meaning: 'a command, a setting or an env file uses a variable that has no value',
+    meaning:
+      'a command, a setting or an env file uses a variable that has no value; in a test, this is an error within a longer value of an env file',
     remedy: 'set the variable, or correct its name',
   },
   'ignored-setting': {
@@ -399,23 +400,18 @@ const table = {
       'a flag, or a setting of `.goreman`, `.foreman` or overmind, has no effect; in a test, such a flag is an error',
     remedy: 'remove the flag or the setting',
   },
-  'literal-reference': {
-    level: 'hint',
-    isWarningOutsideTests: true,
-    meaning:
-      'a reference or a command after a `$` in [an env file](env-files.md) reaches the processes as text, under rules other than `compose`',
-    remedy: 'set `envRules: compose` if the message says so, write the value itself, or put it in single quotes',
-  },
   'ignored-env-text': {
     level: 'hint',
     isWarningOutsideTests: true,
-    meaning: "by Compose's rules, a name without a value or a value without a name in an env file sets no variable",
+    meaning:
+      "by Compose's rules, a name without a value or a value without a name in an env file sets no variable; in a test, the latter is an error",
     remedy: 'write `KEY=value`, or quote the whole value',
   },
   'empty-pipe': {
     level: 'hint',
     isWarningOutsideTests: true,
-    meaning: 'an env file or `clusterctl.yaml` is [a pipe](env-files.md#pipes) that has had no text',
+    meaning:
+      'an env file or `clusterctl.yaml` is [a pipe](env-files.md#pipes) that has had no text; in a test, this is an error',
     remedy: 'unlock the password manager, or repair the command that writes the pipe',
   },
   'command-env': {

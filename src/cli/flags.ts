@@ -49,6 +49,8 @@ export type Flags = Readonly<Record<string, Flag<unknown>>>;
 export interface FileDefaults {
   readonly procfile?: string;
   readonly 'rpc-port'?: number;
+  /** Present if the value of `--env` comes from this file, in whose list the later file wins. */
+  readonly envFilesListedIn?: string;
 }
 
 /** The value of each of these flags. */

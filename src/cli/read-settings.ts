@@ -98,9 +98,10 @@ export function resolveSettings(typed: Given, found: readonly FileSetting[]): Se
   const given = new Map(typed);
   const fileDefaults: FileDefaults = {};
   const settings = found.map((setting) => ({ ...setting, beatenBy: winner(setting, typed, found) }));
-  for (const { flag, value } of settings.filter(({ beatenBy }) => beatenBy === null)) {
+  for (const { flag, value, file } of settings.filter(({ beatenBy }) => beatenBy === null)) {
     if (flag === 'procfile' || flag === 'rpc-port') Object.assign(fileDefaults, { [flag]: value });
     else given.set(flag, value);
+    if (flag === 'env' && file === '.foreman') Object.assign(fileDefaults, { envFilesListedIn: file });
   }
   return { given, fileDefaults, settings };
 }

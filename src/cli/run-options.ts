@@ -1,6 +1,7 @@
 /** Turns the flags of a command into what a run is asked to do. */
 
 import { defaultProcfile, type RunOptions } from '../run/options.ts';
+import { laterWins } from '../supervisor/env-file/rules.ts';
 import { defaultHistoryLimits } from '../supervisor/history/files.ts';
 import { type Values, valuesOf } from './flags.ts';
 import { type RemoteValues, remoteOptions } from './remote-flags.ts';
@@ -15,7 +16,7 @@ export function runOptions(
   names: readonly string[] = [],
 ): RunOptions {
   const flags = { ...valuesOf(runFlags, new Map()), ...some };
-  const { procfile: ofFile = defaultProcfile, 'rpc-port': portOfFile = null } = flags.fileDefaults;
+  const { procfile: ofFile = defaultProcfile, 'rpc-port': portOfFile = null, envFilesListedIn } = flags.fileDefaults;
   const remote = some.endpoints == null ? null : remoteOptions(some, process.cwd());
   const number = flags['rpc-port'] ?? portOfFile;
   const history = {
@@ -35,7 +36,8 @@ export function runOptions(
     application: null,
     formation: flags.formation,
     config: flags.config,
-    envFiles: flags.env,
+    envFiles: flags.env !== null && envFilesListedIn !== undefined ? laterWins(flags.env.flat()) : flags.env,
+    envFilesListedIn,
     envRules: flags['env-rules'],
     basePort: flags['base-port'],
     setPorts: flags['set-ports'],

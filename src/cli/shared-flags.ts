@@ -47,7 +47,7 @@ export const projectFlags = {
 };
 
 const envFlag: Flag<EnvFileLists | null> = {
-  ...textFlag('Env files, as in a,b (default .env); a later -e wins', files),
+  ...textFlag('Env file (default .env); in -e a -e b, b wins', files),
   default: null,
   aliases: ['e'],
   isRepeatable: true,

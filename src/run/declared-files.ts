@@ -1,11 +1,13 @@
 /** Applies `procfile`, `envFiles` and `envRules` of `clusterctl.yaml`, which are needed before the other settings. */
+
 import { isAbsolute, join } from 'node:path';
 import { peekProjectFile, readProjectFile } from '../base/files/piped-files.ts';
 import { yamlBytesMax } from '../base/files/text-file.ts';
 import { tryOr } from '../base/try-or.ts';
+import { laterWins } from '../supervisor/env-file/rules.ts';
 import { checkTrust } from './file-trust.ts';
 import type { RunOptions } from './options.ts';
-import { configFile, configFolder, withEnvRules } from './read-config.ts';
+import { configFile, configFolder, ownEnvFiles, withEnvRules } from './read-config.ts';
 import { type Report, reportProblems } from './report.ts';
 
 /**
@@ -35,6 +37,7 @@ export async function withDeclaredFiles(
   return {
     ...withEnvRules(options, declared.value),
     procfile: options.procfile ?? (usesProcfile ? locate(procfile) : null),
-    envFiles: options.envFiles ?? (envFiles === undefined ? null : [envFiles.map(locate)]),
+    ...(options.envFiles === null &&
+      envFiles !== undefined && { envFiles: laterWins(ownEnvFiles({ envFiles }, options)), envFilesListedIn: file }),
   };
 }

@@ -7,12 +7,7 @@ import { theEnvironment, type Variable } from '../supervisor/env-file/merge.ts';
 import type { RunPlan } from './plan.ts';
 import { ownEnvFiles } from './read-config.ts';
 
-const codesOfEnvFiles: readonly QualifierCode[] = [
-  'literal-reference',
-  'ignored-env-text',
-  'unset-variable',
-  'empty-pipe',
-];
+const codesOfEnvFiles: readonly QualifierCode[] = ['ignored-env-text', 'unset-variable', 'empty-pipe'];
 
 /** Returns the qualifiers about variables that the plan `now` has, and the plan `before` had not. */
 export function newEnvQualifiers(before: RunPlan, now: RunPlan): readonly Qualifier[] {

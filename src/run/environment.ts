@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { descriptorOf, pipedFiles } from '../base/files/piped-files.ts';
 import type { RunEnvironment } from '../supervisor/control/protocol.ts';
-import { defaultEnvRules, type EnvFileLists, inReadingOrder } from '../supervisor/env-file/rules.ts';
+import { asOneList, defaultEnvRules, type EnvFileLists } from '../supervisor/env-file/rules.ts';
 import { withDeclaredFiles } from './declared-files.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
 
@@ -22,7 +22,7 @@ export async function runEnvironment(options: RunOptions): Promise<RunEnvironmen
     variables: Object.fromEntries(Object.entries(process.env).filter(([name]) => !sessionVariable.test(name))),
     procfile: procfile === null ? null : resolve(procfile === '-' ? '/dev/stdin' : procfile),
     config: typeof config === 'string' ? resolve(config) : config,
-    envFiles: files === null ? null : inReadingOrder(files, rules),
+    envFiles: files === null ? null : asOneList(files, rules),
     envRules: rules,
     envFlags: { files, rules: envRules },
     stateDir: stateDirOf(options),

@@ -38,6 +38,8 @@ export interface RunOptions {
   readonly config: string | false | null;
   /** The env files. The default is `.env`, if that file exists. */
   readonly envFiles: EnvFileLists | null;
+  /** The settings file that lists `envFiles`. Absent if they come from the command line or from `.goreman`. */
+  readonly envFilesListedIn?: string | undefined;
   /** Whether the user has typed `envFiles` for this test, and so has chosen the servers that they name. */
   readonly hasTypedEnvFiles?: boolean;
   /** Whether a `.env` that nobody has named is left out if it is invalid or not trusted. */

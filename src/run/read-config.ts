@@ -4,7 +4,6 @@ import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import {
   descriptorOf,
-  emptyPipeHints,
   hasProjectFile,
   type PipeWait,
   peekProjectFile,
@@ -18,12 +17,12 @@ import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
 import type { Settings } from '../supervisor/config/setting-table.ts';
 import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { effectiveTemplates, type Variable } from '../supervisor/env-file/merge.ts';
-import type { EnvRules } from '../supervisor/env-file/rules.ts';
-import { mergeTemplates } from '../supervisor/env-file/template.ts';
+import { type EnvRules, laterWins } from '../supervisor/env-file/rules.ts';
+import { mentionedIn, mergeTemplates } from '../supervisor/env-file/template.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { checkTrust } from './file-trust.ts';
 import { procfileLocation, type RunOptions } from './options.ts';
-import { readOwnEnvFiles } from './read-env.ts';
+import { checkPipe, readOwnEnvFiles } from './read-env.ts';
 import { procfilesIn } from './read-procfile.ts';
 import { type Refusal, type Report, reportProblems } from './report.ts';
 
@@ -54,6 +53,8 @@ export interface Reader {
   readonly checkKeys: CheckKeys;
   /** What the processes inherit. The default is the environment of this process. */
   readonly environment?: EnvironmentVariables;
+  /** Present for an export: the variables that a start would have, and the export lacks. */
+  readonly withheld?: EnvironmentVariables;
   /** How to wait for files that are pipes. By default, for as long as it takes. */
   readonly pipes?: Omit<PipeWait, 'say'>;
 }
@@ -96,7 +97,7 @@ export async function readConfig(
     report(`${file}: cannot read this config file: ${reasonOf(error)}`);
     return err('failed');
   }
-  for (const hint of emptyPipeHints(file)) report(hint);
+  if (!checkPipe(file, options.isIsolated === true, report)) return err('usage');
   // The parsers are loaded only here, so a run without a config file does not pay for the parsers.
   const { parseConfig } = await import('../supervisor/config/parse.ts');
   const { config, problems } = parseConfig(file, text, null);
@@ -124,7 +125,7 @@ export function withEnvRules<Options extends Pick<RunOptions, 'envRules'>>(
 }
 
 /** Returns the paths of the env files that some settings name, without the optional files that are missing. */
-export function ownEnvFiles({ envFiles }: Settings, options: ConfigChoice): readonly string[] {
+export function ownEnvFiles({ envFiles }: Pick<Settings, 'envFiles'>, options: ConfigChoice): readonly string[] {
   return envFiles.flatMap(({ path, isOptional }) => {
     const file = isAbsolute(path) ? path : join(configFolder(options), path);
     return isOptional && !hasProjectFile(file) ? [] : [file];
@@ -147,14 +148,20 @@ function withFileVariables(settings: Settings, variables: readonly Variable[]): 
 function withEnvFiles(
   config: Config,
   options: Parameters<typeof readConfig>[0],
-  { report, environment = process.env }: Reader,
+  { report, environment = process.env, withheld }: Reader,
   shared: readonly Variable[] | null,
 ): Result<Config, Refusal> {
   const checked = new Set([...new Set(shared?.map(({ file }) => file))].map((file) => resolve(file)));
   const complete = (settings: Settings): Result<Settings, Refusal> => {
     if (settings.envFiles.length === 0) return ok(settings);
-    const envFiles = [ownEnvFiles(settings, options)];
-    const read = readOwnEnvFiles({ ...options, envFiles }, shared ?? [], report, { environment, checked });
+    const choice = {
+      ...options,
+      envFiles: laterWins(ownEnvFiles(settings, options)),
+      envFilesListedIn: configFile(options),
+    };
+    const isNeeded = (key: string) =>
+      !Object.hasOwn(settings.env, key) || mentionedIn(settings.env[key] ?? '').includes(key);
+    const read = readOwnEnvFiles(choice, shared ?? [], report, { environment, withheld, checked, isNeeded });
     if (!read.ok) return shared === null ? ok(settings) : read;
     return ok(withFileVariables(settings, read.value));
   };

@@ -5,26 +5,30 @@ import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { emptyPipeHints, readProjectFile } from '../base/files/piped-files.ts';
 import { errnoCode } from '../base/go/errno.ts';
-import { type Qualifier, qualifier } from '../base/qualifier.ts';
+import { atPlace, type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
-import { literalWarnings } from '../supervisor/env-file/literals.ts';
 import { effectiveTemplates, mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
 import type { EnvFile, IsDeferred, Surroundings } from '../supervisor/env-file/model.ts';
-import { overmindVariables, parseEnvFile } from '../supervisor/env-file/parse.ts';
-import { defaultEnvRules, inReadingOrder } from '../supervisor/env-file/rules.ts';
+import { overmindVariables } from '../supervisor/env-file/overmind-values.ts';
+import { parseEnvFile } from '../supervisor/env-file/parse.ts';
+import { problemsOf, reversedOrderErrors } from '../supervisor/env-file/problems.ts';
+import { defaultEnvRules } from '../supervisor/env-file/rules.ts';
 import { isOurs, protect } from '../supervisor/env-file/template.ts';
 import { checkTrust } from './file-trust.ts';
 import type { RunOptions } from './options.ts';
 import { type Refusal, type Report, reportProblems } from './report.ts';
 
 /** The options that name the files, and the options on which trust in the files depends. */
-export type EnvChoice = Pick<RunOptions, 'envFiles' | 'envRules' | 'members' | 'procfile'>;
+export type EnvChoice = Pick<RunOptions, 'envFiles' | 'envFilesListedIn' | 'envRules' | 'members' | 'procfile'> &
+  Partial<Pick<RunOptions, 'isIsolated'>>;
 
 interface WantedFile {
   readonly name: string;
   /** Whether a flag or a setting names the file. */
   readonly isNamed: boolean;
+  /** How many files stand before this file in its list of `-e a,b`. */
+  readonly position?: number;
 }
 
 /** This file may be missing, but a file that the user names may not. A folder of this name belongs to another program, such as a venv. */
@@ -32,53 +36,63 @@ const defaultFile = '.env';
 const overmindFile = '.overmind.env';
 
 /** Returns the files that these options mean, whether they exist or not. */
-export function envFilesOf({ envFiles, envRules }: Pick<RunOptions, 'envFiles' | 'envRules'>): readonly string[] {
-  return inReadingOrder(envFiles ?? [[defaultFile]], envRules ?? defaultEnvRules);
+export function envFilesOf({ envFiles }: Pick<RunOptions, 'envFiles'>): readonly string[] {
+  return envFiles?.flat() ?? [defaultFile];
 }
 
 /** How a set of env files is read. The defaults are those for the files that all processes share. */
 interface EnvReading extends Partial<Omit<Surroundings, 'earlier'>> {
   /** The absolute paths of the files that have had their hints. Reading adds to the set. */
   readonly checked?: Set<string>;
+  /** False for a variable that the caller overrides or does not need, so that its value cannot refuse the start. */
+  readonly isNeeded?: (key: string) => boolean;
 }
 
 /** Returns every variable of every file, in order. By default, the variables' values are added to the environment of this process. */
 export function readEnvFiles(
   options: EnvChoice,
   report: Report,
-  { checked = new Set(), environment = process.env, ...others }: EnvReading = {},
+  { checked = new Set(), environment = process.env, isNeeded = () => true, ...others }: EnvReading = {},
 ): Result<readonly Variable[], Refusal> {
   const rules = options.envRules ?? defaultEnvRules;
+  const isTest = options.isIsolated === true;
   if (rules !== 'overmind' && options.members === null && options.envFiles === null && existsSync(overmindFile))
     report(qualifier('ignored-file', `${overmindFile} is ignored: --env-rules overmind reads it`));
   const files: EnvFile[] = [];
-  const withLiterals: { readonly file: EnvFile; readonly underCompose: EnvFile }[] = [];
-  const around = { ...others, environment, earlier: files };
+  /** The same files, of which the last wins. */
+  const ranked: EnvFile[] = [];
+  const around = { ...others, environment, earlier: ranked };
   for (const wanted of wantedFiles(options, () => overmindVariables(around))) {
     const text = readEnvText(wanted, options, report);
     if (!text.ok) return text;
     if (text.value === null) continue;
-    const file = parseEnvFile(wanted.name, text.value, rules, around);
-    const isNew = !checked.has(resolve(wanted.name));
-    if (isNew) for (const hint of emptyPipeHints(wanted.name)) report(hint);
-    if (isNew && file.assignments.some(({ literal }) => literal !== undefined))
-      withLiterals.push({ file, underCompose: parseEnvFile('', text.value, 'compose', around) });
+    if (!checked.has(resolve(wanted.name)) && !checkPipe(wanted.name, isTest, report)) return err('usage');
     checked.add(resolve(wanted.name));
+    const file = parseEnvFile(wanted.name, text.value, rules, around);
     files.push(file);
+    ranked.splice(ranked.length - (rules === 'goreman' ? (wanted.position ?? 0) : 0), 0, file);
   }
 
-  const variables = mergeEnvFiles(files, environment, rules);
-  const used = new Set(
-    variables.flatMap(({ file, line, shadowedBy }) => (shadowedBy === null ? `${file}:${line}` : [])),
+  const names = files.map(({ file }) => file);
+  const variables = mergeEnvFiles(ranked, environment, rules).toSorted(
+    (one, other) => names.indexOf(one.file) - names.indexOf(other.file),
   );
-  const literals = withLiterals.flatMap(({ file, underCompose }) =>
-    literalWarnings(file, underCompose, ({ line }) => used.has(`${file.file}:${line}`)),
-  );
-  const problems = [...literals, ...files.flatMap((file) => file.problems)];
-  const errors = problems.filter((problem) => problem.severity === 'error');
-  // Many warnings must not push the errors off the screen.
-  reportProblems([...errors, ...problems.filter((problem) => problem.severity === 'warning')], report);
-  return errors.length > 0 ? err('usage') : ok(variables);
+  const used = variables.filter(({ key, shadowedBy }) => shadowedBy === null && isNeeded(key));
+  // By the other rules, the later file has always won.
+  const list = rules === 'goreman' ? options.envFilesListedIn : undefined;
+  const problems = [
+    ...(list === undefined ? [] : reversedOrderErrors(files, list)),
+    ...problemsOf(files, used, isTest),
+  ];
+  reportProblems(problems, report);
+  return problems.some(({ severity }) => severity === 'error') ? err('usage') : ok(variables);
+}
+
+/** Reports a file that is an empty pipe. Returns false if that refuses the run: a test would pass without the file's settings. */
+export function checkPipe(file: string, isTest: boolean, report: Report): boolean {
+  const hints = emptyPipeHints(file);
+  for (const hint of hints) report(isTest ? atPlace(hint.place, hint.text) : hint);
+  return !isTest || hints.length === 0;
 }
 
 /**
@@ -89,14 +103,14 @@ export function readOwnEnvFiles(
   options: EnvChoice,
   shared: readonly Variable[],
   report: Report,
-  { environment = process.env, checked = new Set() }: Pick<EnvReading, 'environment' | 'checked'> = {},
+  { environment = process.env, ...others }: Omit<EnvReading, 'overridden' | 'isDeferred'> = {},
 ): Result<readonly Variable[], Refusal> {
   const inherited = Object.entries(environment).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, protect(value)]],
   );
   const overridden = { ...Object.fromEntries(inherited), ...effectiveTemplates(shared) };
   const isDeferred: IsDeferred = (name, key) => name === key || isOurs(name);
-  return readEnvFiles(options, report, { environment: {}, overridden, isDeferred, checked });
+  return readEnvFiles(options, report, { ...others, environment: {}, overridden, isDeferred });
 }
 
 /** Returns null if a file that may be missing is missing. */
@@ -141,7 +155,9 @@ export function unusedPathWarnings(
 
 /** Yields the files to read. By overmind's rules a file may choose later files, so `known` returns the variables so far. */
 function* wantedFiles(options: EnvChoice, known: () => EnvironmentVariables): Generator<WantedFile> {
-  const usual = envFilesOf(options).map((name) => ({ name, isNamed: options.envFiles !== null }));
+  const usual = options.envFiles?.flatMap((list) =>
+    list.map((name, position) => ({ name, isNamed: true, position })),
+  ) ?? [{ name: defaultFile, isNamed: false }];
   if (options.envRules !== 'overmind') return yield* usual;
   const home = known()['HOME'] ?? '';
   if (home !== '' && resolve(home) !== process.cwd()) yield { name: join(home, overmindFile), isNamed: false };

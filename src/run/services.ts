@@ -10,7 +10,7 @@ import type { Relay } from '../faults/links/relay.ts';
 import { relayHost } from '../faults/proxy/link-policy.ts';
 import type { Config } from '../supervisor/config/settings.ts';
 import { effective } from '../supervisor/env-file/merge.ts';
-import type { EnvRules } from '../supervisor/env-file/rules.ts';
+import { type EnvRules, laterWins } from '../supervisor/env-file/rules.ts';
 import { filledIn } from '../supervisor/env-file/template.ts';
 import type { Address } from '../supervisor/participant.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -46,9 +46,10 @@ export function planServices(
   const services: Service[] = [];
   for (const setting of config.services) {
     const envFiles = setting.envFiles.map((path) => resolve(dirname(file), path)).filter(hasProjectFile);
-    // The first file wins. The application loads these files itself, so their literal references reach no process.
-    const choice = { ...options, envFiles: envFiles.map((path) => [path]).toReversed(), envRules };
-    const variables = readEnvFiles(choice, report, { environment, checked: new Set(envFiles) });
+    // The first file wins. The application loads these files itself, so only the variables of the service count.
+    const choice = { ...options, envFiles: laterWins(envFiles.toReversed()), envFilesListedIn: undefined, envRules };
+    const isNeeded = (key: string) => setting.env.includes(key);
+    const variables = readEnvFiles(choice, report, { environment, checked: new Set(envFiles), isNeeded });
     if (!variables.ok) return variables;
     const service = resolveService(setting, environments, effective(variables.value), services);
     if (!service.ok) {

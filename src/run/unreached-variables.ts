@@ -1,5 +1,7 @@
 /** Finds out why a variable that a restart sets with `--env` cannot have the effect that its user expects. */
+
 import type { Variable } from '../supervisor/env-file/merge.ts';
+import { laterWins } from '../supervisor/env-file/rules.ts';
 import { missingVariables } from '../supervisor/process/missing-variables.ts';
 import type { RunPlan } from './plan.ts';
 import { processSettings } from './process-settings.ts';
@@ -22,8 +24,9 @@ export async function unreachedVariables(
   if (spec === undefined) return [];
   const envFiles = ownEnvFiles(processSettings(spec, config, options).all, options);
   // The start of the run has reported the problems of these files.
-  const choice = { ...withEnvRules(options, config), envFiles: [envFiles] };
-  const own = envFiles.length === 0 ? null : readOwnEnvFiles(choice, plan.fileVariables, () => {});
+  const choice = { ...withEnvRules(options, config), envFiles: laterWins(envFiles) };
+  const own =
+    envFiles.length === 0 ? null : readOwnEnvFiles(choice, plan.fileVariables, () => {}, { isNeeded: () => false });
   const variables = [...plan.fileVariables, ...(own?.ok ? own.value : [])];
   return obstaclesOf(spec, variables, keys, await missingVariables(pid, keys));
 }

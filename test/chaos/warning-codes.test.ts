@@ -159,7 +159,7 @@ const producers: Readonly<Record<string, string>> = {
   'e2e/run/harm.slow': 'trials-change-data changed-files undeclared-server',
   'e2e/run/sharing.slow': 'unseen-data reaches-development unknown-development',
   'run/container-check': 'taken-over',
-  'run/env-rules': 'literal-reference ignored-env-text',
+  'run/env-rules': 'ignored-env-text',
   'run/rereading.slow': 'empty-pipe',
   'run/folder-watch': 'lost-folder',
   'run/qualifier-causes':

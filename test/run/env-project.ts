@@ -1,11 +1,15 @@
 /** A project in a temporary working folder, whose files a test reads without starting a process. */
+
 import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import type { Notice } from '../../src/base/notice.ts';
 import { defaultOptions, type RunOptions } from '../../src/run/options.ts';
+import type { RunPlan } from '../../src/run/plan.ts';
 import { planRun } from '../../src/run/plan.ts';
+import { processSettings, settingsEnv } from '../../src/run/process-settings.ts';
+import { filledIn } from '../../src/supervisor/env-file/template.ts';
 
 /** Enters a new folder with a Procfile and these files, until the test ends. */
 export function enterProject(files: Readonly<Record<string, string>>): void {
@@ -26,4 +30,12 @@ export async function planned(options: Partial<RunOptions> = {}) {
   const reader = { report: (notice: Notice) => void notices.push(notice), checkKeys: () => [] };
   const plan = await planRun({ ...defaultOptions, ...options }, reader);
   return { plan: plan.ok ? plan.value : null, notices };
+}
+
+/** Returns the variables of the first process. */
+export function envOf(plan: RunPlan | null) {
+  const [spec] = plan?.planned.specs ?? [];
+  if (plan === null || spec === undefined) throw new Error('there is no plan');
+  const base = { ...plan.environment, ...spec.env };
+  return { ...base, ...filledIn(settingsEnv(processSettings(spec, plan.config, plan.options).all, base), base) };
 }

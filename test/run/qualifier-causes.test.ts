@@ -100,7 +100,6 @@ async function opened(wanted: Partial<RunOptions> = {}): Promise<Run> {
 it.each<[QualifierCode, Files, Partial<RunOptions>?]>([
   ['ignored-file', { '.overmind.env': 'A=1' }],
   ['env-line', { '.env': 'PATH=/nowhere' }],
-  ['env-line', { '.env': 'no assignment' }, { envRules: 'foreman' }],
   ['unset-variable', { '.env': 'A=$MISSING' }],
   ['unset-variable', { Procfile: 'web: serve $CLUSTERCTL_PORT_DB' }],
   ['ignored-setting', { Procfile: etcd }, { fresh: true }],

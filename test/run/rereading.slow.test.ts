@@ -94,13 +94,13 @@ describe.each(commands)('%s', (command) => {
     },
   );
 
-  it('warns of a literal reference that an edit has brought', async () => {
-    enterProject({ Procfile, '.env': 'A=1', own: 'B=${x:-y}', 'clusterctl.yaml': 'defaults: { envFile: own }' });
+  it('warns of an unset reference that an edit has brought', async () => {
+    enterProject({ Procfile, '.env': 'A=1', own: 'B=${x}', 'clusterctl.yaml': 'defaults: { envFile: own }' });
     const { ask } = await started();
-    writeFileSync('.env', 'A=${x:-y}');
+    writeFileSync('.env', 'A=${x}');
     const lines = await ask(command);
     expect(lines.filter((line) => line.startsWith('env-file'))).toEqual([
-      expect.stringContaining('.env:1: ${…} stays'),
+      expect.stringContaining('.env:1:1: A is empty'),
     ]);
   });
 });
@@ -154,6 +154,14 @@ it.each(['.env', 'clusterctl.yaml'])('%s as an empty pipe at the start gets empt
   execFileSync('mkfifo', [file]);
   const [, { notices }] = await Promise.all([writeFile(file, ''), planned()]);
   expect(notices).toMatchObject([{ code: 'empty-pipe', place: file }]);
+});
+
+it.each(['.env', 'clusterctl.yaml'])('%s as an empty pipe refuses a test', async (file) => {
+  enterProject({});
+  onTestFinished(forgetNamedPipes);
+  execFileSync('mkfifo', [file]);
+  const [, result] = await Promise.all([writeFile(file, ''), planned({ isIsolated: true })]);
+  expect(result).toEqual({ plan: null, notices: [expect.stringContaining(`${file}: this pipe was empty`)] });
 });
 
 it('an empty regular file gets no message', async () => {

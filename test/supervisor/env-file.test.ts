@@ -19,7 +19,7 @@ function readCase(name: string, rules: EnvRules) {
 describe("an env file by goreman's rules", () => {
   it('gives the values that goreman gives', () => {
     expect(readCase('08b-env', 'goreman')).toEqual({
-      problems: [expect.stringContaining('.env:16:1: hint: $HOME has no value')],
+      problems: [expect.stringContaining('.env:16:1: hint: HOMEX is empty')],
       values: {
         A: 'plain value with spaces',
         B: 'double quoted\nnewline',
@@ -41,7 +41,7 @@ describe("an env file by goreman's rules", () => {
   it('says which quote is open, where goreman drops the whole file', () => {
     expect(readCase('08-env', 'goreman').problems).toEqual([
       '.env:10:3: unterminated string in the value of I (add a ")',
-      expect.stringContaining('$HOME has no value'),
+      expect.stringContaining('HOMEX is empty'),
     ]);
   });
 
@@ -147,13 +147,13 @@ describe('several env files', () => {
   const files = [parseEnvFile('a', 'X=a\nY=a\nX=a2', 'goreman'), parseEnvFile('b', 'X=b\nZ=b', 'goreman')];
   const winners = (rules: EnvRules) => effective(mergeEnvFiles(files, { Y: 'env' }, rules));
 
-  it('rank behind the environment and by order for goreman', () => {
-    expect(winners('goreman')).toEqual({ X: 'a2', Z: 'b' });
+  it('rank behind the environment for goreman', () => {
+    expect(winners('goreman')).toEqual({ X: 'b', Z: 'b' });
     expect(mergeEnvFiles(files, { Y: 'env' }, 'goreman').map((one) => one.shadowedBy)).toEqual([
-      'a:3',
+      'b:1',
       'the environment',
+      'b:1',
       null,
-      'a:3',
       null,
     ]);
   });

@@ -1,6 +1,5 @@
-/** `clusterctl check` reports what is wrong with the Procfile and `clusterctl.yaml`, or prints the entries. */
+/** `clusterctl check` reports what is wrong with the Procfile, `clusterctl.yaml` and the env files, or prints the entries. */
 
-import { isQualifier } from '../../base/notice.ts';
 import { qualifier } from '../../base/qualifier.ts';
 import { withDeclaredFiles } from '../../run/declared-files.ts';
 import { missingEtcdWarnings } from '../../run/missing-etcd.ts';
@@ -61,9 +60,9 @@ export const command = defineCommand({
 });
 
 async function check(run: RunOptions, flags: OutputValues): Promise<number> {
-  // Only `start` reports errors in env files, because such errors do not make the Procfile invalid.
-  const read = readEnvFiles(run, (notice) => isQualifier(notice) && warn(notice));
-  const variables = read.ok ? read.value : [];
+  const read = readEnvFiles(run, warn);
+  if (!read.ok) return exitCode[read.error];
+  const variables = read.value;
   // Nothing starts, so the state folder does not have to be trusted.
   const plan = await planWithConfig({ ...run, stateDir: '' }, variables, { report: warn, checkKeys: keyProblems });
   if (!plan.ok) return exitCode[plan.error];

@@ -1,8 +1,9 @@
 /**
  * `clusterctl env` prints what the env files add to the environment of the processes. With `--explain` the command says why, and
- * also what settings files do to flags.
+ * also what settings files do to flags. It then follows the active run, as `exec` does.
  */
 
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { withDeclaredFiles } from '../../run/declared-files.ts';
 import type { RunOptions } from '../../run/options.ts';
 import { planWithConfig } from '../../run/plan.ts';
@@ -14,11 +15,12 @@ import { effective, effectiveTemplates, type Variable } from '../../supervisor/e
 import { textOf } from '../../supervisor/env-file/template.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand } from '../command.ts';
-import { enterProject } from '../enter-project.ts';
+import { findRunHere, nearby } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { switchFlag, unlisted } from '../flags.ts';
 import { printResult } from '../output.ts';
 import type { ExplainedSetting } from '../read-settings.ts';
+import { followRun } from '../run-environment.ts';
 import { runOptions } from '../run-options.ts';
 import { fileFlags, formationFlags, outputFlags, processFlags, settingsFlags } from '../shared-flags.ts';
 import { warn } from '../warn.ts';
@@ -36,10 +38,10 @@ export const command = defineCommand({
     return explain ? null : { form: 'env without --explain', flags };
   },
   async run({ flags, settings }) {
-    const run = runOptions(flags);
-    enterProject(run);
+    const active = flags.explain ? await findRunHere(flags) : null;
+    const { options: run, inherited } = await followRun(active, runOptions(flags));
     const declared = await withDeclaredFiles(run, 'read', warn);
-    const read = readEnvFiles(declared, warn);
+    const read = readEnvFiles(declared, warn, { environment: inherited });
     if (!read.ok) return exitCode[read.error];
     const variables = effective(read.value);
     if (!flags.explain)
@@ -49,7 +51,7 @@ export const command = defineCommand({
         Object.entries(variables).map(([key, value]) => `${key}=${value}`),
       );
     const ofFlags = settings.map(explainSetting);
-    const ofVariables = await explainVariables({ ...run, envRules: declared.envRules }, read.value);
+    const ofVariables = await explainVariables({ ...run, envRules: declared.envRules }, read.value, inherited);
     return printResult(flags, { version: 1, variables, settings: ofFlags, definitions: ofVariables }, [
       ...ofFlags.map((flag) => lineOf(flag, `--${flag.name} ${flag.value}`)),
       ...ofVariables.map((variable) => lineOf(variable, `${variable.name}=${JSON.stringify(variable.value)}`)),
@@ -76,15 +78,19 @@ function explainSetting({ flag, text, file, line, beatenBy }: ExplainedSetting):
   return { file, line, name: flag, value: text, effect: beatenBy === null ? 'used' : `not used: ${beatenBy} has it` };
 }
 
-async function explainVariables(options: RunOptions, variables: readonly Variable[]): Promise<Definition[]> {
-  const own = await configured(options, variables);
-  const config = configFile(options);
+async function explainVariables(
+  options: RunOptions,
+  variables: readonly Variable[],
+  environment: EnvironmentVariables,
+): Promise<Definition[]> {
+  const own = await configured(options, variables, environment);
+  const config = nearby(configFile(options));
   const ofFiles = variables.map((variable) => {
     const { key, value, file, line } = variable;
     const others = own.filter((variable) => variable.key === key).map((variable) => variable.process);
     const effect = effectOf(variable, options);
     const but = effect === 'used' && others.length > 0 ? `, but by ${others.join(', ')}: ${config} has it` : '';
-    return { file, line, name: key, value, effect: effect + but };
+    return { file: nearby(file), line, name: key, value, effect: effect + but };
   });
   const ofConfig = own.map(({ key, value, process }) => ({
     file: config,
@@ -98,7 +104,7 @@ async function explainVariables(options: RunOptions, variables: readonly Variabl
 
 /** Says whether a variable is used. PS and PORT belong to each process, whatever the files say. */
 function effectOf({ key, value, shadowedBy }: Variable, options: RunOptions): string {
-  if (shadowedBy !== null) return `not used: ${shadowedBy} has it`;
+  if (shadowedBy !== null) return `not used: ${nearby(shadowedBy)} has it`;
   if (key === 'PS') return 'not used: each process has its own';
   if (key !== 'PORT' || !options.setPorts) return 'used';
   return basePortIn(options, { PORT: value }) === null
@@ -113,8 +119,12 @@ interface Configured {
 }
 
 /** Returns what `clusterctl.yaml` sets, or nothing if that file or the Procfile is missing or invalid. */
-async function configured(options: RunOptions, shared: readonly Variable[]): Promise<Configured[]> {
-  const plan = await planWithConfig(options, shared, { report: () => {}, checkKeys: keyProblems });
+async function configured(
+  options: RunOptions,
+  shared: readonly Variable[],
+  environment: EnvironmentVariables,
+): Promise<Configured[]> {
+  const plan = await planWithConfig(options, shared, { report: () => {}, checkKeys: keyProblems, environment });
   if (!plan.ok) return [];
   const { planned, config } = plan.value;
   // The plan also keeps the shared variables that the plan fills in for each process in the settings.

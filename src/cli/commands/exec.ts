@@ -2,13 +2,12 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { adoptPipedFiles, isPiped } from '../../base/files/piped-files.ts';
+import { isPiped } from '../../base/files/piped-files.ts';
 import { qualifier } from '../../base/qualifier.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { suggest } from '../../base/suggest.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
 import { withDeclaredFiles } from '../../run/declared-files.ts';
-import { areEnvFilesOfRun, withRunDefaults } from '../../run/environment.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { procfileOf, stateDirOf } from '../../run/options.ts';
 import { processSettings, settingsEnv } from '../../run/process-settings.ts';
@@ -19,7 +18,6 @@ import { keptEtcdctlEnv } from '../../run/sharing/etcdctl-env.ts';
 import { unsetVariables } from '../../run/unset-variables.ts';
 import { portVariables, runVariable, unlessSet } from '../../run/variables.ts';
 import { emptyConfig } from '../../supervisor/config/settings.ts';
-import { askSupervisor } from '../../supervisor/control/client.ts';
 import { realPath } from '../../supervisor/control/path.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { filledIn, mentionedIn } from '../../supervisor/env-file/template.ts';
@@ -30,9 +28,9 @@ import { movedCommand, movedVariables } from '../../supervisor/services/moved-ad
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { findRunHere } from '../control-target.ts';
-import { enterProject } from '../enter-project.ts';
 import { exitCode } from '../exit-codes.ts';
 import { described, type Values } from '../flags.ts';
+import { followRun } from '../run-environment.ts';
 import { runOptions } from '../run-options.ts';
 import { fileFlags, runFlags } from '../shared-flags.ts';
 import { passSignalsOn } from '../signals.ts';
@@ -72,18 +70,9 @@ export async function exec(
   if (program === undefined) return misused('exec needs a command, as in clusterctl exec npm run migrate');
   const here = process.cwd();
   const run = await findRunHere(flags);
-  const reply = run === null ? null : await askSupervisor(run.address, { command: 'environment' });
-  const ofRun = reply?.ok === true ? reply.environment : undefined;
   const given = runOptions(flags);
-  const named = [given.procfile, given.config, ...(given.envFiles ?? []).flat()].filter(
-    (file) => typeof file === 'string',
-  );
-  adoptPipedFiles(ofRun?.pipes ?? {}, named);
-  enterProject(given, ofRun?.cwd);
-  const wanted = await withDeclaredFiles(ofRun === undefined ? given : withRunDefaults(given, ofRun));
-  // Inherited variables can override env files, and the variables of the run must not override `exec --env .env.test`.
-  const hasOtherFiles = given.envFiles !== null && ofRun !== undefined && !areEnvFilesOfRun(given.envFiles, ofRun);
-  const inherited = { ...(!hasOtherFiles && ofRun?.variables), ...process.env };
+  const { options, inherited, ofRun } = await followRun(run, given);
+  const wanted = await withDeclaredFiles(options);
   const variables = readEnvFiles(wanted, warn, { environment: inherited });
   if (!variables.ok) return exitCode[variables.error];
   const read = await readConfig(wanted, { report: warn, checkKeys: () => [], environment: inherited }, variables.value);

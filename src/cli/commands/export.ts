@@ -90,7 +90,7 @@ interface Generated {
 
 /** Plans with fixed ports, because the ports that are free on this machine mean nothing on another machine. */
 async function planExport(options: RunOptions, variables: readonly Variable[]): ReturnType<typeof planWithConfig> {
-  const reader = { report: warn, checkKeys: keyProblems, environment: exportedEnvironment };
+  const reader = { report: warn, checkKeys: keyProblems, ...exportedEnvironment };
   const plan = await planWithConfig(options, variables, reader);
   if (!plan.ok || plan.value.options.basePort !== 'auto') return plan;
   warn(
@@ -103,7 +103,7 @@ async function planExport(options: RunOptions, variables: readonly Variable[]): 
 }
 
 /** The init system has none of the variables of this shell, but a PATH. */
-const exportedEnvironment = { PATH: systemPath };
+const exportedEnvironment = { environment: { PATH: systemPath }, withheld: process.env };
 
 /** Another default would give existing exports new, empty volumes. */
 const sharedProjectHint =
@@ -121,7 +121,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   if (mistake !== null) return misused(mistake);
 
   const options = await withDeclaredFiles(runOptions(flags, names));
-  const variables = readEnvFiles(options, warn, { environment: exportedEnvironment });
+  const variables = readEnvFiles(options, warn, exportedEnvironment);
   if (!variables.ok) return exitCode[variables.error];
   const release = releaseEnvOf(options);
   if (!release.ok) return misused(release.error);

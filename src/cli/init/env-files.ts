@@ -3,10 +3,10 @@ import { existsSync } from 'node:fs';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { readProjectFile } from '../../base/files/piped-files.ts';
 import { tryOr } from '../../base/try-or.ts';
-import { expandedByCompose } from '../../supervisor/env-file/literals.ts';
 import { effective, mergeEnvFiles } from '../../supervisor/env-file/merge.ts';
 import type { EnvFile } from '../../supervisor/env-file/model.ts';
 import { parseEnvFile } from '../../supervisor/env-file/parse.ts';
+import { reversedOrderErrors } from '../../supervisor/env-file/problems.ts';
 import { defaultEnvRules, type EnvRules } from '../../supervisor/env-file/rules.ts';
 
 /** The files that Rails, Next.js and similar frameworks load during development. The first wins. */
@@ -20,7 +20,7 @@ interface NeededRules {
   readonly notes: readonly string[];
 }
 
-/** Skips files and lines that cannot be read; `start` reports those problems. The rules decide which file wins. */
+/** Skips files and lines that cannot be read; `start` reports those problems. The last file wins. */
 export function variablesInFiles(files: readonly string[], rules: EnvRules = defaultEnvRules): Record<string, string> {
   return effective(mergeEnvFiles(parsedFiles(files, rules, {}), {}, rules));
 }
@@ -33,7 +33,7 @@ export function uncopiedExample(): string | undefined {
 }
 
 /**
- * Chooses Compose's rules if those rules accept all files, and mend a line that the default rules get wrong. An example stands
+ * Chooses Compose's rules if those rules accept all files, and a line that the default rules cannot parse. An example stands
  * in for a missing `.env`.
  */
 export function neededRules(names: readonly string[]): NeededRules {
@@ -42,7 +42,7 @@ export function neededRules(names: readonly string[]): NeededRules {
   const isRefused = underCompose.some(({ problems }) =>
     problems.some(({ severity, code }) => severity === 'error' && code !== 'required'),
   );
-  const compared = parsedFiles(files, defaultEnvRules, {}).map((usual, at) =>
+  const compared = parsedFiles(files, defaultEnvRules, process.env).map((usual, at) =>
     comparison(usual, underCompose[at] ?? usual),
   );
   if (isRefused || !compared.some(({ isMended }) => isMended)) return { envRules: undefined, notes: [] };
@@ -58,14 +58,13 @@ function comparison(usual: EnvFile, underCompose: EnvFile) {
   const { file, assignments, problems } = usual;
   const values = new Map(underCompose.assignments.map(({ line, value }) => [line, value]));
   const changed = assignments.filter(({ line, value, template }) => !template && (values.get(line) ?? value) !== value);
-  const expanded = expandedByCompose(usual, underCompose);
-  const troubled = new Set([...expanded, ...problems].map(({ line }) => line));
-  const isMended =
-    expanded.length > 0 ||
-    problems.some(({ severity, line }) => severity === 'error' && values.has(line)) ||
-    changed.some(({ line }) => troubled.has(line));
-  const others = changed.filter(({ line, builtFrom }) => !troubled.has(line) && builtFrom === undefined);
-  return { file, isMended, others: others.map(({ key }) => key) };
+  const isMended = problems.some(({ severity }) => severity === 'error');
+  return { file, isMended, others: changed.filter(({ builtFrom }) => builtFrom === undefined).map(({ key }) => key) };
+}
+
+/** Whether the default rules would refuse this list, as they do `.env.defaults` before `.env`. */
+export function seemsReversed(files: readonly string[]): boolean {
+  return reversedOrderErrors(parsedFiles(files, defaultEnvRules, process.env), '').length > 0;
 }
 
 function parsedFiles(names: readonly string[], rules: EnvRules, environment: EnvironmentVariables): readonly EnvFile[] {

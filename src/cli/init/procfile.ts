@@ -7,7 +7,7 @@ import { portIn } from '../../supervisor/config/ports.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { readIfThere } from '../../supervisor/small-files.ts';
 import { readPackage } from './applications.ts';
-import { neededRules, variablesInFiles } from './env-files.ts';
+import { neededRules, seemsReversed, variablesInFiles } from './env-files.ts';
 import { launcherFile, parseLauncher } from './launcher.ts';
 import type { Stack } from './stack.ts';
 
@@ -21,10 +21,9 @@ export function fromProcfile(file: string, content: string): Result<Stack, reado
     settings: name === 'release' ? { ready: 'finished' as const } : {},
   }));
   const launcher = parseLauncher(readIfThere(launcherFile));
-  const { envRules, notes } = neededRules(launcher.envFiles ?? ['.env']);
-  // The last file wins in foreman and by Compose's rules, but the first file by the default rules.
-  const envFiles = envRules === 'compose' ? launcher.envFiles?.slice() : launcher.envFiles?.toReversed();
+  const envFiles = launcher.envFiles?.slice();
   const loaded = envFiles ?? ['.env'];
+  const { envRules = seemsReversed(loaded) ? ('foreman' as const) : undefined, notes } = neededRules(loaded);
   const { OVERMIND_PORT, OVERMIND_PROCFILE: _, ...unapplied } = overmindVariables();
   const basePort =
     launcher.portFlag ??

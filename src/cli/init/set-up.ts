@@ -65,12 +65,16 @@ export function findStack(): Result<Stack, readonly Problem[]> {
 /** The reader of a Procfile chooses the rules itself, because the stack's port and the order of the env files depend on the rules. */
 function withNeededRules(stack: Stack): Stack {
   const own = stack.processes.flatMap(({ settings: { envFile } }) => (typeof envFile === 'string' ? envFile : []));
-  const { envRules, notes } = neededRules([...new Set([...(stack.project.envFiles ?? ['.env']), ...own])]);
+  const { envRules, notes } = neededRules([...new Set([...sharedEnvFiles(stack), ...own])]);
   return { ...stack, project: { envRules, ...stack.project }, notCarriedOver: [...stack.notCarriedOver, ...notes] };
 }
 
+function sharedEnvFiles({ project }: Stack): readonly string[] {
+  return project.envFiles?.map((file) => (typeof file === 'string' ? file : file.path)) ?? ['.env'];
+}
+
 function withServices(stack: Stack): Stack {
-  const shared = stack.project.envFiles ?? ['.env'];
+  const shared = sharedEnvFiles(stack);
   // The application may load further files itself.
   const envFile = dotenvFiles.filter((file) => existsSync(file) && !shared.includes(file));
   const compose = namesIn('.')
@@ -86,10 +90,7 @@ function withServices(stack: Stack): Stack {
           projectNames(),
         );
   const { envRules } = stack.project;
-  const env = variablesInFiles(
-    envRules === 'compose' ? [...envFile.toReversed(), ...shared] : [...shared, ...envFile],
-    envRules,
-  );
+  const env = variablesInFiles([...envFile.toReversed(), ...shared], envRules);
   const configured = configuredServers(stack, env);
   const found = localServices(env, names, stack.processes, configured.urls);
   const services = found.map(({ name, port, variables: [first, ...others] }) => {

@@ -183,10 +183,9 @@ export const declaredFilesSchema = z.object({
     .regex(/^(?!-$)[^/]+$/, { error: procfileError })
     .optional()
     .describe('The Procfile beside this file, unless -f names one (default: Procfile)'),
-  envFiles: z
-    .array(words('Relative to this file', 'expected a file'), { error: 'expected a list such as [.env], or []' })
+  envFiles: schemas.sharedEnvFiles
     .optional()
-    .describe('The env files of all processes, unless --env names some (default: .env)'),
+    .describe('The env files of all processes, unless --env names some; the later file wins (default: .env)'),
   envRules: z
     .enum(envRulesNames, { error: `expected ${listed(envRulesNames, 'or')}` })
     .optional()

@@ -123,17 +123,16 @@ const envFile = z.union(
   ],
   { error: envFileError },
 );
+const toEnvFile = (file: z.output<typeof envFile>): { readonly path: string; readonly isOptional: boolean } =>
+  typeof file === 'string'
+    ? { path: file, isOptional: false }
+    : { path: file.path, isOptional: file.optional === true };
 export const envFiles = oneOrMore(envFile, envFileError)
-  .describe('Env files for this process, relative to this file')
-  .transform((raw) =>
-    [raw]
-      .flat()
-      .map((file) =>
-        typeof file === 'string'
-          ? { path: file, isOptional: false }
-          : { path: file.path, isOptional: file.optional === true },
-      ),
-  );
+  .describe('Env files for this process, relative to this file; the later file wins')
+  .transform((raw) => [raw].flat().map(toEnvFile));
+export const sharedEnvFiles = z
+  .array(envFile, { error: 'expected a list such as [.env, { path: .env.local, optional: true }], or []' })
+  .transform((files) => files.map(toEnvFile));
 
 /** With more names, the ports would reach the PORT of the next entry. */
 const namedPortsMax = 9;

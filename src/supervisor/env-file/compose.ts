@@ -2,10 +2,18 @@
  * Parses an env file as Docker Compose reads its `--env-file`. docs/spec/env-files.md has the rules, and
  * test/interop/compose-env.test.ts compares the rules with the real Compose. Pure.
  */
-import { closingQuote, EnvFileDraft, lineEnd, notAnAssignment, unterminated } from './draft.ts';
-import { Interpolation, type Lookup } from './interpolation.ts';
-import { type Assignment, assignment, defectOf, type EnvFile, type Surroundings } from './model.ts';
-import { extended, filledIn, isOurs, protect } from './template.ts';
+import { closingQuote, EnvFileDraft, lineEnd, nameShownMax, notAnAssignment, unterminated } from './draft.ts';
+import { Interpolation, type Lookup, type UnsetReference } from './interpolation.ts';
+import {
+  type Assignment,
+  assignment,
+  type Defect,
+  defectOf,
+  type EnvFile,
+  referredTemplate,
+  type Surroundings,
+} from './model.ts';
+import { filledIn, isOurs, mentionOf, protect } from './template.ts';
 
 /** The white space within a line. Other white space of Unicode counts only before a name and after a value. */
 const blanks = String.raw`\t\v\f\r \x85\xa0`;
@@ -64,13 +72,13 @@ export class ComposeParser {
     }
     if (separator !== '=' && separator !== ':') {
       // A name alone passes on a variable, which the processes inherit anyway.
-      if (this.#lookUp(key, key) === undefined) this.#ignore(start, 'a name without = sets no variable');
+      if (this.#lookUp(key, key) === undefined) this.#ignore(start, 'name-alone', 'a name without = sets no variable');
       return;
     }
 
     const template = this.#value(start, key);
     if (template === null) return;
-    if (key === '') this.#ignore(start, 'a value without a name sets no variable');
+    if (key === '') this.#ignore(start, 'not-an-assignment', 'a value without a name sets no variable');
     else this.#add(start, key, template);
   }
 
@@ -84,8 +92,8 @@ export class ComposeParser {
   }
 
   /** The message shows no text of the line, which may be the rest of a secret. */
-  #ignore(position: number, message: string): void {
-    const defect = { code: 'not-an-assignment', message, hint: 'write KEY=value, or quote the whole value' };
+  #ignore(position: number, code: string, message: string): void {
+    const defect = { code, message, hint: 'write KEY=value, or quote the whole value' };
     this.#draft.report(position, defect, { severity: 'warning', qualifierCode: 'ignored-env-text' });
   }
 
@@ -118,9 +126,9 @@ export class ComposeParser {
       this.#draft.report(start, result.error);
       return null;
     }
-    const { template, vanished } = result.value;
-    if (vanished !== null)
-      this.#draft.report(start, vanished, { severity: 'warning', qualifierCode: 'unset-variable' });
+    const { template, unset } = result.value;
+    if (unset[0] !== undefined)
+      this.#draft.report(start, dropped(key, unset[0]), { severity: 'warning', qualifierCode: 'unset-variable' });
     return template;
   }
 
@@ -133,11 +141,8 @@ export class ComposeParser {
     const inherited = Object.hasOwn(environment, name) ? environment[name] : undefined;
     if (inherited !== undefined) return protect(inherited);
 
-    const before = Object.hasOwn(overridden, name) ? overridden[name] : undefined;
-    if (assigned === undefined) return before;
-    const template = assigned.template ?? protect(assigned.value);
-    // After HOST=${HOST:-localhost} in an `envFile`, only HOST itself is extended later, but not URL=$HOST.
-    return name === key || isOurs(name) ? template : extended({ [name]: template }, () => before)[name];
+    if (assigned !== undefined) return referredTemplate(assigned, key, overridden);
+    return Object.hasOwn(overridden, name) ? overridden[name] : undefined;
   }
 
   /** Moves past a match of the sticky pattern, and returns the match. */
@@ -147,6 +152,17 @@ export class ComposeParser {
     if (match !== null) this.#at = pattern.lastIndex;
     return match;
   }
+}
+
+/** In a password such as pa$sword, the name is a part of the secret. So only braces or capitals show a name. */
+function dropped(key: string, { name, isBraced, isWholeValue }: UnsetReference): Defect {
+  const written = isBraced ? mentionOf(name) : `$${name}`;
+  const shown = isBraced || name === name.toUpperCase() ? written.slice(0, nameShownMax) : 'a name after a $';
+  return {
+    code: isWholeValue ? 'empty' : 'vanished',
+    message: `${shown} has no value and is dropped from ${key}`,
+    hint: `give it a default, as in \${NAME:-}; single quotes keep a $`,
+  };
 }
 
 /** Returns the text to interpolate, in which a literal dollar sign is `$$`. */

@@ -28,11 +28,6 @@ export class EnvFileDraft {
     for (const { key, builtFrom = [] } of earlier) this.#builtFrom.set(key, builtFrom);
   }
 
-  /** The length of all values so far, in characters. */
-  get length(): number {
-    return this.#length;
-  }
-
   /** True once the values are too long. The rest of the file is then not read. */
   get isFull(): boolean {
     return this.#length > valuesLengthMax;
@@ -57,9 +52,13 @@ export class EnvFileDraft {
     this.#assignments.push({ ...added, ...(builtFrom.length > 0 && { builtFrom }) });
   }
 
-  report(position: number, defect: Defect, severity: Severity = { severity: 'error' }): void {
+  report(position: number, defect: Defect, severity?: Severity): void {
+    this.#problems.push(this.problemAt(position, defect, severity));
+  }
+
+  problemAt(position: number, defect: Defect, severity: Severity = { severity: 'error' }): Problem {
     const { line, column } = this.placeOf(position);
-    this.#problems.push({ file: this.#file, line, column, ...severity, ...defect });
+    return { file: this.#file, line, column, ...severity, ...defect };
   }
 
   placeOf(position: number): { readonly line: number; readonly column: number } {

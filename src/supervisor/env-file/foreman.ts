@@ -1,6 +1,5 @@
 /** Parses an env file by foreman's rules. Pure. */
 import type { Problem } from '../../base/files/problem.ts';
-import { literalIn } from './literals.ts';
 import { type Assignment, assignment, defectOf, type EnvFile, type IsDeferred } from './model.ts';
 import { protect, templateOf } from './template.ts';
 
@@ -26,8 +25,7 @@ export function parseForeman(file: string, text: string, isDeferred: IsDeferred)
     const template = single === undefined ? unquotedTemplate(raw, isFilled) : protect(single);
     const defect = defectOf(key, template);
     if (defect !== null) problems.push({ ...place, severity: 'error', ...defect });
-    const literal = single === undefined ? literalIn(raw, isFilled) : {};
-    assignments.push({ ...assignment(key, template, place.line, isDeferred), ...literal });
+    assignments.push(assignment(key, template, place.line, isDeferred));
   }
   return { file, assignments, problems };
 }

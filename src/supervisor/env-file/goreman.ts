@@ -1,20 +1,29 @@
 /**
- * Parses an env file by the rules of goreman or overmind: `KEY=value` and `KEY: value`, with an optional `export` prefix
- * and optional whitespace. Quoted values may span several lines, and $KEY expands to the value of an earlier key. Pure.
+ * Parses the lines of an env file as goreman and overmind do: `KEY=value` and `KEY: value`, with an optional `export` prefix
+ * and optional whitespace. Quoted values may span several lines. Pure.
  */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import {
-  closingQuote,
-  EnvFileDraft,
-  lineEnd,
-  nameShownMax,
-  notAnAssignment,
-  unterminated,
-  valuesLengthMax,
-} from './draft.ts';
-import { literalIn } from './literals.ts';
-import { type Assignment, assignment, defectOf, type EnvFile, type IsDeferred } from './model.ts';
-import { mentionOf, protect } from './template.ts';
+import type { Problem } from '../../base/files/problem.ts';
+import { closingQuote, EnvFileDraft, lineEnd, notAnAssignment, tooLong, unterminated } from './draft.ts';
+import { type Assignment, assignment, type Defect, defectOf, type EnvFile, type Surroundings } from './model.ts';
+import { protect } from './template.ts';
+
+/** Replaces the references and escape sequences in the values of one file. */
+export interface ValueRules {
+  /** True once references have made the values too long. */
+  readonly isExhausted: boolean;
+  /** `text` has no quotes, or was in double quotes. `earlierLines` has the last assignment of each key in the file so far. */
+  expand(key: string, text: string, isQuoted: boolean, earlierLines: ReadonlyMap<string, Assignment>): Expanded;
+}
+
+export interface Expanded {
+  readonly template: string;
+  /** The variables that the value refers to. */
+  readonly sources: ReadonlySet<string>;
+  readonly errorIfUsed?: Defect;
+  /** The `errorIfUsed` of one of the sources. */
+  readonly inherited?: Problem | undefined;
+  readonly warning?: Defect | undefined;
+}
 
 /** A value as it is written, without its quotes or its comment. */
 interface Written {
@@ -26,26 +35,23 @@ export class GoremanParser {
   readonly #text: string;
   #at = 0;
   readonly #draft: EnvFileDraft;
-  readonly #templates = new Map<string, string>();
-  /** Has each key that the file has set so far. */
-  readonly #literals = new Map<string, Assignment['literal']>();
-  readonly #isDeferred: IsDeferred;
-  readonly #around: EnvironmentVariables | null;
-  /** The first reference in the current value that has no value itself. */
-  #vanished: string | null = null;
-  /** The variables that the current value refers to. */
-  #sources = new Set<string>();
+  readonly #assigned = new Map<string, Assignment>();
+  readonly #around: Surroundings;
+  readonly #values: ValueRules;
 
-  /** `around` has the variables that count besides the variables of the file. Null if none do. */
-  constructor(file: string, text: string, around: EnvironmentVariables | null, isDeferred: IsDeferred) {
-    this.#isDeferred = isDeferred;
+  constructor(file: string, text: string, around: Surroundings, values: ValueRules) {
     this.#around = around;
+    this.#values = values;
     this.#text = text;
-    this.#draft = new EnvFileDraft(file, text);
+    this.#draft = new EnvFileDraft(
+      file,
+      text,
+      around.earlier.flatMap(({ assignments }) => assignments),
+    );
   }
 
   parse(): EnvFile {
-    while (this.#at < this.#text.length && !this.#draft.isFull) {
+    while (this.#at < this.#text.length && !this.#draft.isFull && !this.#values.isExhausted) {
       this.#statement();
       this.#at = lineEnd(this.#text, this.#at) + 1;
     }
@@ -64,39 +70,29 @@ export class GoremanParser {
     }
     this.#at = start + head[0].length;
     const written = this.#value(key);
-    if (written === null) return;
+    if (written !== null) this.#add(start, key, written);
+  }
 
-    this.#sources = new Set();
-    const { text, quote } = written;
-    const template = quote === "'" ? protect(text) : this.#expand(key, quote === null ? text : unescaped(text));
-    this.#warnOfVanished(start, key);
-    const defect = defectOf(key, template);
+  #add(start: number, key: string, { text, quote }: Written): void {
+    const defect = defectOf(key, text);
     if (defect !== null) this.#draft.report(start, defect);
+    const expanded: Expanded =
+      quote === "'" || defect !== null
+        ? { template: protect(text), sources: new Set() }
+        : this.#values.expand(key, text, quote !== null, this.#assigned);
+    const { template, sources, warning, inherited } = expanded;
+    if (this.#values.isExhausted) {
+      this.#draft.report(start, tooLong(key));
+      return;
+    }
+    if (warning !== undefined)
+      this.#draft.report(start, warning, { severity: 'warning', qualifierCode: 'unset-variable' });
 
-    this.#templates.set(key, template);
-    const literal = quote === "'" ? undefined : this.#literalOf(text);
-    this.#literals.set(key, literal);
-    const added = assignment(key, template, this.#draft.placeOf(start).line, this.#isDeferred);
-    this.#draft.add(start, { ...added, ...(literal && { literal }) }, this.#sources);
-  }
-
-  /** Call this after the expansion of the text. A `$name` counts only if the file has set the variable: `pa$word` is not a reference. */
-  #literalOf(text: string): Assignment['literal'] {
-    const isSet = ([, name = '']: RegExpMatchArray) => this.#literals.has(name);
-    return (
-      literalIn(text, (name) => /^[A-Z0-9_]+$/.test(name)).literal ??
-      ([...text.matchAll(/(?<![\\$])\$([a-z]\w*)/g)].some(isSet) ? '$name' : undefined) ??
-      [...this.#sources].map((name) => this.#literals.get(name)).find((literal) => literal !== undefined)
-    );
-  }
-
-  #warnOfVanished(position: number, key: string): void {
-    if (this.#vanished === null) return;
-    const message = `${this.#vanished} has no value and is dropped from ${key}`;
-    const scope = this.#around === null ? 'only earlier lines of this file count, not the environment; ' : '';
-    const defect = { code: 'vanished', message, hint: `${scope}single quotes keep a $` };
-    this.#draft.report(position, defect, { severity: 'warning', qualifierCode: 'unset-variable' });
-    this.#vanished = null;
+    const errorIfUsed = expanded.errorIfUsed ? this.#draft.problemAt(start, expanded.errorIfUsed) : inherited;
+    const { line } = this.#draft.placeOf(start);
+    const added = { ...assignment(key, template, line, this.#around.isDeferred), ...(errorIfUsed && { errorIfUsed }) };
+    this.#assigned.set(key, added);
+    this.#draft.add(start, added, sources);
   }
 
   /** Reads a value, and moves to the value's last line. Reports an invalid value, and returns null. */
@@ -119,26 +115,6 @@ export class GoremanParser {
     return null;
   }
 
-  /**
-   * Replaces `$KEY` and `${KEY}`. As in goreman, names consist of capitals, digits and _. The result may be truncated
-   * if it exceeds the total size limit of values.
-   */
-  #expand(key: string, value: string): string {
-    let { length } = this.#draft;
-    return value.replace(/\\\$|\$(?:\{([A-Z0-9_]+)\}|([A-Z0-9_]+))?/g, (all: string, braced, bare) => {
-      const name: string | undefined = braced ?? bare;
-      if (name === undefined) return protect('$');
-      const outer = this.#around?.[name];
-      const found = this.#templates.get(name) ?? (outer && protect(outer));
-      if (found === undefined && this.#isDeferred(name, key)) return mentionOf(name);
-      if (found === undefined) this.#vanished ??= all.slice(0, nameShownMax);
-      this.#sources.add(name);
-      const known = found ?? '';
-      length += known.length;
-      return length - known.length > valuesLengthMax ? '' : known;
-    });
-  }
-
   #restOfLine(): string {
     return this.#text.slice(this.#at, lineEnd(this.#text, this.#at));
   }
@@ -148,11 +124,4 @@ export class GoremanParser {
 function withoutComment(raw: string): string {
   const comment = /\s#/.exec(raw);
   return comment === null ? raw : raw.slice(0, comment.index);
-}
-
-/** Turns `\n` and `\r` into line ends and any other escaped character into itself. Leaves `\$` for the expansion. */
-function unescaped(text: string): string {
-  return text.replace(/\\([^$])/gs, (_, character: string) =>
-    character === 'n' ? '\n' : character === 'r' ? '\r' : character,
-  );
 }

@@ -1,7 +1,7 @@
 /** Compose's interpolation of a value: `$NAME`, `${NAME}`, `$$`, and the forms such as `${NAME:-default}`. Pure. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
 import { err, ok, type Result } from '../../base/result.ts';
-import { lineEnd, nameShownMax, tooLong, valuesLengthMax } from './draft.ts';
+import { lineEnd, tooLong, valuesLengthMax } from './draft.ts';
 import type { Defect } from './model.ts';
 import { choice, joinTemplates, mentionOf, protect } from './template.ts';
 
@@ -10,8 +10,14 @@ export type Lookup = (name: string, key: string) => string | undefined | { reado
 
 export interface Interpolated {
   readonly template: string;
-  /** The warning about the first reference that has neither a value nor a default. */
-  readonly vanished: Defect | null;
+  /** The references that have neither a value nor a default. They are replaced by nothing. */
+  readonly unset: readonly UnsetReference[];
+  /** Whether the value has a `$(`, which stays text. */
+  readonly hasCommand: boolean;
+}
+
+export interface UnsetReference extends Pick<Reference, 'name' | 'isBraced'> {
+  readonly isWholeValue: boolean;
 }
 
 /** A reference as it is written. `${A:-b}` has the operator `:-` and the word `b`, and `$A` has neither. */
@@ -20,22 +26,28 @@ interface Reference {
   readonly isBraced: boolean;
   readonly operator: string;
   readonly word: string;
+  /** True for both references in `${A:-$B}`, and for neither in `${A:-$B}/c`. */
+  readonly isWholeValue: boolean;
 }
 
 /** Deeper nesting of `${…}` is an error, because each level scans its word again. */
 const depthMax = 32;
-const token = /\$(?:\$|([A-Za-z_]\w*)|\{(?:([A-Za-z_]\w*)(\}|:?[-+?]))?)/g;
+const token = /\$(?:[$(]|([A-Za-z_]\w*)|\{(?:([A-Za-z_]\w*)(\}|:?[-+?]))?)/g;
 
 /** Interpolates the values of one file, which share the limit on their length. */
 export class Interpolation {
   readonly #lookUp: Lookup;
+  readonly #staysText: (name: string) => boolean;
   /** The length of all texts that references have been replaced by, in characters. Nested references count too. */
   #length = 0;
   #key = '';
-  #vanished: Defect | null = null;
+  #unset: UnsetReference[] = [];
+  #hasCommand = false;
   #sources = new Set<string>();
 
-  constructor(lookUp: Lookup) {
+  /** `staysText` says whether a `$name` without braces is text while that variable is unset. */
+  constructor(lookUp: Lookup, staysText: (name: string) => boolean = () => false) {
+    this.#staysText = staysText;
     this.#lookUp = lookUp;
   }
 
@@ -50,21 +62,23 @@ export class Interpolation {
 
   apply(key: string, text: string): Result<Interpolated, Defect> {
     this.#key = key;
-    this.#vanished = null;
+    this.#unset = [];
+    this.#hasCommand = false;
     this.#sources = new Set();
-    const template = this.#template(text, 0);
-    return template.ok ? ok({ template: template.value, vanished: this.#vanished }) : template;
+    const template = this.#template(text, 0, true);
+    return template.ok ? ok({ template: template.value, unset: this.#unset, hasCommand: this.#hasCommand }) : template;
   }
 
-  #template(text: string, depth: number): Result<string, Defect> {
+  #template(text: string, depth: number, isWholeValue: boolean): Result<string, Defect> {
     if (depth > depthMax) return err(this.#invalid(`has more than ${depthMax} levels of \${…}`));
     const parts: string[] = [];
     let at = 0;
     for (let match = nextToken(text, at); match !== null; match = nextToken(text, at)) {
       parts.push(protect(text.slice(at, match.index)));
       at = match.index + match[0].length;
-      if (match[0] === '$$') {
-        parts.push(protect('$'));
+      if (match[0] === '$$' || match[0] === '$(') {
+        this.#hasCommand ||= match[0] === '$(';
+        parts.push(protect(match[0] === '$$' ? '$' : '$('));
         continue;
       }
 
@@ -73,37 +87,43 @@ export class Interpolation {
       const end = sign === '}' ? at : closingBrace(text, at);
       if (name === undefined || end < 0) return err(this.#invalid('has an invalid or unterminated ${…}'));
       const operator = sign === '}' ? '' : sign;
-      const reference = { name, isBraced: bare === undefined, operator, word: text.slice(at, end) };
-      const replaced = this.#replaced(reference, depth);
+      const word = text.slice(at, end);
+      if (operator !== '') at = end + 1;
+      const isAlone = isWholeValue && match.index === 0 && at === text.length;
+      const replaced = this.#replaced(
+        { name, isBraced: bare === undefined, operator, word, isWholeValue: isAlone },
+        depth,
+      );
       if (!replaced.ok) return replaced;
       this.#length += replaced.value.length;
       if (this.isExhausted) return err(tooLong(this.#key));
       parts.push(replaced.value);
-      if (operator !== '') at = end + 1;
     }
     return ok(joinTemplates([...parts, protect(text.slice(at))]));
   }
 
   /** A word that is not chosen is not interpolated, so it can neither fail nor warn. */
   #replaced(reference: Reference, depth: number): Result<string, Defect> {
-    const { name, operator, word } = reference;
+    const { name, isBraced, operator, word, isWholeValue } = reference;
     const found = this.#lookUp(name, this.#key);
     if (typeof found === 'object') return this.#deferred(reference, depth);
 
+    if (found === undefined && !isBraced && this.#staysText(name)) return ok(protect(`$${name}`));
+
     this.#sources.add(name);
     const isMissing = found === undefined || (found === '' && operator.startsWith(':'));
-    if (operator.endsWith('+')) return isMissing ? ok('') : this.#template(word, depth + 1);
+    if (operator.endsWith('+')) return isMissing ? ok('') : this.#template(word, depth + 1, isWholeValue);
     if (!isMissing) return ok(found);
-    if (operator.endsWith('-')) return this.#template(word, depth + 1);
+    if (operator.endsWith('-')) return this.#template(word, depth + 1, isWholeValue);
     if (operator.endsWith('?')) return err(this.#required(reference));
-    this.#vanished ??= this.#dropped(reference);
+    this.#unset.push({ name, isBraced, isWholeValue });
     return ok('');
   }
 
   /** Each process decides for itself. A run warns of a required variable that the run cannot fill in. */
-  #deferred({ name, operator, word }: Reference, depth: number): Result<string, Defect> {
+  #deferred({ name, operator, word, isWholeValue }: Reference, depth: number): Result<string, Defect> {
     if (operator === '' || operator.endsWith('?')) return ok(mentionOf(name));
-    const other = this.#template(word, depth + 1);
+    const other = this.#template(word, depth + 1, isWholeValue);
     if (!other.ok) return other;
     const unset = operator.endsWith('-') ? other.value : '';
     const set = operator.endsWith('-') ? mentionOf(name) : other.value;
@@ -111,7 +131,7 @@ export class Interpolation {
   }
 
   #invalid(problem: string): Defect {
-    const hint = 'write ${NAME} or ${NAME:-default}; $$ and single quotes keep a $';
+    const hint = 'write ${NAME} or ${NAME:-default}; single quotes keep a $';
     return { code: 'interpolation', message: `the value of ${this.#key} ${problem}`, hint };
   }
 
@@ -119,14 +139,6 @@ export class Interpolation {
   #required({ name, word }: Reference): Defect {
     const message = `${this.#key} requires ${name}, which has no value${word === '' ? '' : `: ${word}`}`;
     return { code: 'required', message, hint: `set ${name} in the environment, or earlier in the env files` };
-  }
-
-  /** In a password such as pa$sword, the name is a part of the secret. So only braces or capitals show a name. */
-  #dropped({ name, isBraced }: Reference): Defect {
-    const written = isBraced ? mentionOf(name) : `$${name}`;
-    const shown = isBraced || name === name.toUpperCase() ? written.slice(0, nameShownMax) : 'a name after a $';
-    const message = `${shown} has no value and is dropped from ${this.#key}`;
-    return { code: 'vanished', message, hint: 'give it a default, as in ${NAME:-}; single quotes keep a $' };
   }
 }
 

@@ -15,10 +15,8 @@ export interface Variable extends Assignment {
 }
 
 /**
- * Returns all assignments in the order of their files. Within a file the last assignment always wins. Otherwise:
- * - goreman: the environment wins, and then the first file.
- * - compose: the environment wins, and then the last file.
- * - foreman and overmind: the last file wins, also over the environment.
+ * Returns all assignments in the order of their files. The last assignment wins. By the default rules and Compose's,
+ * the environment wins over all of them.
  */
 export function mergeEnvFiles(
   files: readonly EnvFile[],
@@ -26,12 +24,7 @@ export function mergeEnvFiles(
   rules: EnvRules,
 ): readonly Variable[] {
   const all = files.flatMap(({ file, assignments }) => assignments.map((variable) => ({ file, ...variable })));
-  const winners = new Map<string, (typeof all)[number]>();
-  for (const variable of all) {
-    const before = winners.get(variable.key);
-    if (before === undefined || before.file === variable.file || rules !== 'goreman')
-      winners.set(variable.key, variable);
-  }
+  const winners = new Map(all.map((variable) => [variable.key, variable]));
   return all.map((variable) => {
     const winner = winners.get(variable.key);
     const isInherited = Object.hasOwn(environment, variable.key) && environment[variable.key] !== undefined;

@@ -1,9 +1,8 @@
 /** What the parsers of env files take and return, whichever rules the parsers follow. Pure. */
-// biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
 import { findUndecoded } from '../../base/decode-text.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Problem } from '../../base/files/problem.ts';
-import { mentionedIn, type Templates, textOf } from './template.ts';
+import { extended, isOurs, mentionedIn, protect, type Templates, textOf } from './template.ts';
 
 export interface Assignment {
   readonly key: string;
@@ -12,11 +11,8 @@ export interface Assignment {
   readonly template?: string;
   /** The variables whose values are part of this value, also indirectly. Absent if there are none. */
   readonly builtFrom?: readonly string[];
-  /**
-   * Present if the value keeps such a text, although no single quotes and no backslash ask for a literal text. A value
-   * that refers to such a value has the text too.
-   */
-  readonly literal?: '${…}' | '$(…)' | '$name';
+  /** Present if the value, or a value that it is built from, is not what was meant. An overridden value does no harm. */
+  readonly errorIfUsed?: Problem;
   readonly line: number;
 }
 
@@ -34,11 +30,13 @@ export type IsDeferred = (name: string, key: string) => boolean;
 export interface Surroundings {
   /** What the variables of the file are added to. */
   readonly environment: EnvironmentVariables;
-  /** The files that have been read before this file. */
+  /** The files that have been read before this file. The last of them wins. */
   readonly earlier: readonly EnvFile[];
-  /** For the `envFile` of a process: the variables that the file overrides. Only Compose's rules refer to these variables. */
+  /** For the `envFile` of a process: the variables that the file overrides. The default rules and Compose's refer to these variables. */
   readonly overridden: Templates;
   readonly isDeferred: IsDeferred;
+  /** Present for an export: the variables that a start would have, and the export lacks. */
+  readonly withheld?: EnvironmentVariables | undefined;
 }
 
 /** What is wrong, without its place. No part of a defect shows a value. */
@@ -51,6 +49,16 @@ export interface Defect {
 export function assignment(key: string, template: string, line: number, isDeferred: IsDeferred): Assignment {
   const isOpen = mentionedIn(template).some((name) => isDeferred(name, key));
   return { key, value: textOf(template), ...(isOpen && { template }), line };
+}
+
+/**
+ * Returns what a reference to `assigned` gives in the value of `key`. After HOST=${HOST:-localhost} in an `envFile`, only HOST
+ * itself is extended later, but not URL=$HOST.
+ */
+export function referredTemplate(assigned: Assignment, key: string, overridden: Templates): string | undefined {
+  const { key: name, template = protect(assigned.value) } = assigned;
+  const before = Object.hasOwn(overridden, name) ? overridden[name] : undefined;
+  return name === key || isOurs(name) ? template : extended({ [name]: template }, () => before)[name];
 }
 
 /** Returns why an environment cannot hold the value of `key`, or would not hold what was meant. Null if an environment can hold the value. */

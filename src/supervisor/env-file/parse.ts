@@ -3,11 +3,12 @@
  * invalid lines (goreman drops the whole file). These parsers report each line with its position. Pure.
  */
 import { unreachable } from '../../base/assert.ts';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { ComposeParser } from './compose.ts';
+import { DefaultValues } from './default-values.ts';
 import { parseForeman } from './foreman.ts';
 import { GoremanParser } from './goreman.ts';
 import type { EnvFile, Surroundings } from './model.ts';
+import { OvermindValues } from './overmind-values.ts';
 import type { EnvRules } from './rules.ts';
 import { isOurs } from './template.ts';
 
@@ -18,9 +19,9 @@ export function parseEnvFile(file: string, text: string, rules: EnvRules, given:
   const lines = body.replaceAll('\r\n', '\n');
   switch (rules) {
     case 'goreman':
-      return new GoremanParser(file, lines, null, around.isDeferred).parse();
+      return new GoremanParser(file, lines, around, new DefaultValues(around)).parse();
     case 'overmind':
-      return new GoremanParser(file, lines, overmindVariables(around), around.isDeferred).parse();
+      return new GoremanParser(file, lines, around, new OvermindValues(around)).parse();
     case 'foreman':
       return parseForeman(file, lines, around.isDeferred);
     case 'compose':
@@ -29,13 +30,4 @@ export function parseEnvFile(file: string, text: string, rules: EnvRules, given:
     default:
       return unreachable(rules);
   }
-}
-
-/** Returns the variables that overmind has after it has read the `earlier` files. */
-export function overmindVariables({
-  environment,
-  earlier,
-}: Pick<Surroundings, 'environment' | 'earlier'>): EnvironmentVariables {
-  const assigned = earlier.flatMap(({ assignments }) => assignments.map(({ key, value }) => [key, value]));
-  return { ...environment, ...Object.fromEntries(assigned) };
 }

@@ -1,6 +1,6 @@
 /**
  * Templates: values in `env` and env files that refer to run-time variables, such as `$PORT`. In a template, `\$` is a
- * literal dollar sign. Only Compose's rules put a `Choice` into a template. Pure.
+ * literal dollar sign. Only env files put a `Choice` into a template. Pure.
  */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';

@@ -203,16 +203,13 @@ it("uses a project's .venv, and declares the mail server of EMAIL_PORT", () => {
 
 describe('envRules', () => {
   it.each<[Record<string, string>, string | undefined]>([
-    [{ '.env': 'A=${NOT_SET:-x}' }, 'compose'],
-    [{ '.env': 'host=db\nA=${host}' }, 'compose'],
-    [{ '.env': 'A=${NOT_SET:?}' }, 'compose'],
-    [{ '.env': 'A=${PATH}/x' }, 'compose'],
     [{ '.env': 'log-level=1' }, 'compose'],
-    [{ '.env.example': 'A=${NOT_SET:-x}' }, 'compose'],
-    [{ '.env': 'A=1', '.env.example': 'A=${NOT_SET:-x}' }, undefined],
+    [{ '.env.example': 'log-level=1' }, 'compose'],
+    [{ '.env': 'A=1', '.env.example': 'log-level=1' }, undefined],
+    [{ '.env': 'host=db\nA=${host}${NOT_SET:-x}${PATH}\nB=${NOT_SET:?}' }, undefined],
     [{ '.env': "A=1\nB=${A}$PORT\nC='${x:-y}'\nD=pa$word\nE=$NOT_SET" }, undefined],
     [{ '.env': 'A=$(date)' }, undefined],
-    [{ '.env': 'A=${NOT_SET:-x}\nB=${x/y/z}' }, undefined],
+    [{ '.env': 'log-level=1\nB=${x/y/z}' }, undefined],
     [{}, undefined],
   ])('for %j is %s', (files, rules) => {
     expect(stackOf(files).project.envRules).toBe(rules);
@@ -225,11 +222,16 @@ describe('envRules', () => {
 
   it("keeps the last of foreman's files the winner", () => {
     const files = { 'bin/dev': 'foreman start -e a,b', a: 'A=${NOT_SET:-x}', b: 'A=2' };
-    expect(stackOf(files).project).toMatchObject({ envRules: 'compose', envFiles: ['a', 'b'] });
+    expect(stackOf(files).project).toMatchObject({ envRules: undefined, envFiles: ['a', 'b'] });
+  });
+
+  it("is foreman's for a list that the default rules would refuse as reversed", () => {
+    const files = { 'bin/dev': 'foreman start -e .env.defaults,.env', '.env.defaults': 'A=1', '.env': 'A=2' };
+    expect(stackOf(files).project).toMatchObject({ envRules: 'foreman', envFiles: ['.env.defaults', '.env'] });
   });
 
   it('comes with a note that names the other variables which the rules change', () => {
-    const { notCarriedOver } = stackOf({ '.env': 'A=${NOT_SET:-x}\nPASSWORD=pa$hunter2\nEMPTY= # hunter2\nSAME=1' });
+    const { notCarriedOver } = stackOf({ '.env': 'log-level=1\nPASSWORD=pa$hunter2\nEMPTY= # hunter2\nSAME=1' });
     expect(notCarriedOver).toContainEqual(expect.stringContaining('also changes PASSWORD, EMPTY:'));
     expect(notCarriedOver.join()).not.toContain('hunter2');
   });

@@ -32,7 +32,7 @@ it("env, exec and the processes agree under Compose's rules, and a restart names
   await succeed(`ONCE=1 PORT=${port} clusterctl exec web`);
   expect(await valueAt(2)).toBe(await valueAt(1));
   // Other rules apply to the run's files, and the later -e still wins.
-  expect(await succeed(`clusterctl exec --env-rules goreman 'echo $STAGE' 2>/dev/null`)).toBe('${STAGE:+after-}');
+  expect(await succeed(`clusterctl exec --env-rules goreman 'echo $STAGE' 2>/dev/null`)).toBe('after-base');
 
   write('local.env', 'STAGE=edited');
   expect(await succeed('clusterctl restart')).toBe('clusterctl: variables of web: changed STAGE');
@@ -68,14 +68,44 @@ it('test hints that -e reaches only the processes, and the advice of the hint pa
   expect(await succeed(`${test} clusterctl exec sh -c 'echo "[$A$B]"'`)).toBe('[hunter2]');
 });
 
-it('a literal reference is a warning outside tests, and a repeated flag is a hint', async () => {
+it('an empty reference is a warning outside tests, and a repeated flag is a hint', async () => {
   const { write, succeed } = project();
-  write('.env', 'A=${x:-y}');
+  write('.env', 'A=${x}');
   write('clusterctl.yaml', 'envRules: docker');
   expect((await succeed('clusterctl env --json=true --json=false 2>&1')).split('\n')).toEqual([
     expect.stringContaining('hint: --json is given several times'),
     expect.stringContaining('clusterctl.yaml:1:11: envRules: expected goreman'),
-    expect.stringContaining('.env:1: warning: ${…} stays literal in A'),
-    'A=${x:-y}',
+    expect.stringContaining('.env:1:1: warning: A is empty'),
+    'A=',
+  ]);
+});
+
+it('check refuses what start would refuse, and an export names the variables that it lacks', async () => {
+  const { write, succeed } = project();
+  write('Procfile', web('$A'));
+  write('.env', 'A=$SHELL_HAS/$shell_has');
+  expect(await succeed('clusterctl check 2>&1; echo $?')).toMatch(/\.env:1:1: the value of A .*\n2$/);
+  const shell = 'SHELL_HAS=1 shell_has=1';
+  await succeed(`${shell} clusterctl check`);
+  expect(await succeed(`${shell} clusterctl export systemd out 2>&1; echo $?`)).toMatch(
+    /SHELL_HAS and shell_has, which the export lacks.*\n2$/,
+  );
+});
+
+it('the later file of .foreman wins, and env --explain follows the files of the active run', async () => {
+  const { write, succeed, valueAt } = project();
+  write('Procfile', web('$A'));
+  write('.env', 'A=shared');
+  write('.env.local', 'A=mine');
+  write('.foreman', 'env: .env.local,.env');
+  expect(await succeed('clusterctl check 2>&1; echo $?')).toMatch(/\.foreman: .*swap them.*\n2$/);
+  write('.foreman', 'env: .env,.env.local');
+  expect(await succeed('clusterctl env')).toBe('A=mine');
+
+  await succeed('rm .foreman; clusterctl start --detach --base-port auto -e .env -e .env.local');
+  expect(await valueAt(1)).toBe('mine');
+  expect((await succeed('clusterctl env --explain')).split('\n')).toEqual([
+    '.env:1: A="shared" (not used: .env.local:1 has it)',
+    '.env.local:1: A="mine" (used)',
   ]);
 });

@@ -159,9 +159,9 @@ describe('files for other tools', () => {
   });
 
   it('get a warning from env and check if a $NAME vanishes', async () => {
-    write({ Procfile: 'web: true\n', '.env': 'A=1\nDATA=$HOME/data\n' });
+    write({ Procfile: 'web: true\n', '.env': 'A=1\nDATA=$NOT_SET\n' });
     for (const line of ['env', 'check'])
-      expect((await type(line)).stderr).toContain('.env:2:1: warning: $HOME has no value');
+      expect((await type(line)).stderr).toContain('.env:2:1: warning: DATA is empty');
   });
 });
 

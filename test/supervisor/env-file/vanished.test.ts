@@ -11,7 +11,7 @@ function warnings(rules: EnvRules): string[] {
 
 it('warns with its line about a $NAME that vanishes from a value', () => {
   const ofHash = '3 warning $2 has no value and is dropped from HASH';
-  expect(warnings('goreman')).toEqual(['2 warning $HOME has no value and is dropped from DATA', ofHash]);
+  expect(warnings('goreman')).toEqual([]);
   expect(warnings('overmind')).toEqual([ofHash]);
   expect(warnings('foreman')).toEqual([]);
 });
