@@ -40,7 +40,12 @@ export function dockerProjects() {
     await execa('chown', ['nobody', temporary]);
     const run = runs.open({
       files: Object.fromEntries(Object.entries(all).map(([file, text]) => [file, filled(text)])),
-      env: { DOCKER_CONFIG: process.env['DOCKER_CONFIG'] ?? '', REDIS_PORT: String(port), TMPDIR: temporary },
+      env: {
+        DOCKER_CONFIG: process.env['DOCKER_CONFIG'] ?? '',
+        TMPDIR: temporary,
+        // A test is refused if this variable names the Redis of development.
+        ...(Object.values(given).some((text) => text.includes('REDIS_PORT')) && { REDIS_PORT: String(port) }),
+      },
     });
     const list = async (format: string) =>
       (await execa({ lines: true })`docker ps --all --filter name=${name} --format ${format}`).stdout;

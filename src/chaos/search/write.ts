@@ -117,8 +117,8 @@ function headingOf(
   return { cwd, isPortable, comment };
 }
 
-/** `out` is the folder of the found scenarios. The pages name the copies of those in the evidence. */
-export function writeReport(result: Redacted<Exploration>, folder: string, out: string): void {
+/** `out` is the folder of the found scenarios. The pages name the copies of those in the evidence, and so does the returned result. */
+export function writeReport(result: Redacted<Exploration>, folder: string, out: string): Exploration {
   const shown = withCopies(result, copyFound([...result.findings, ...(result.notes ?? [])], out, folder));
   const files = {
     'result.json': `${JSON.stringify(result, null, 2)}\n`,
@@ -127,6 +127,7 @@ export function writeReport(result: Redacted<Exploration>, folder: string, out: 
     'report.html': explorationHtml(shown),
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  return shown;
 }
 
 function withCopies(result: Exploration, copies: ReadonlyMap<string, string>): Exploration {

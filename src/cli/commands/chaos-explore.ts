@@ -232,8 +232,9 @@ function conclude(
 ): void {
   const { outcome, summary, summaryLines = [summary] } = result;
   const isKept = flags.report !== null || outcome !== 'passed' || result.notes !== undefined;
+  let written: Exploration = result;
   try {
-    if (isKept) writeReport(result, folder, flags.out ?? outDefault);
+    if (isKept) written = writeReport(result, folder, flags.out ?? outDefault);
     else rmSync(folder, { recursive: true });
   } catch (error) {
     complain(qualifier('incomplete-evidence', `cannot write the report to ${folder}: ${messageOf(error)}`));
@@ -241,7 +242,7 @@ function conclude(
   if (flags.junit !== null)
     writeJunit(
       flags.junit,
-      suitesOf(result).map((suite) => redactor.redact(suite)),
+      suitesOf(flags.report === null ? result : written).map((suite) => redactor.redact(suite)),
     );
   for (const line of inconclusiveLines(result)) screen.note(line);
   for (const line of checkedLines(result)) screen.note(line);

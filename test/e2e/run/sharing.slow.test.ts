@@ -222,7 +222,7 @@ describe('beside the development copies of its entries', () => {
   /** `web` keeps one connection to `db`, unless LAZY is set. */
   const stack = {
     'db.cjs': `require('net').createServer((c) => c.on('error', () => {}).resume()).listen(process.env.PORT, '127.0.0.1');`,
-    'web.cjs': `const port = process.env.DB_URL?.split(':').at(-1) ?? process.env.CLUSTERCTL_PORT_DB;
+    'web.cjs': `const port = process.env.PEER?.split(':').at(-1) ?? process.env.CLUSTERCTL_PORT_DB;
       if (!process.env.LAZY) require('net').connect(port, '127.0.0.1').on('error', () => {}).resume();
       require('http').createServer((_, response) => response.end()).listen(process.env.PORT, '127.0.0.1');`,
     Procfile: 'db: node db.cjs\nweb: node web.cjs',
@@ -301,8 +301,8 @@ describe('beside the development copies of its entries', () => {
 
   it('a process that calls development refuses each kind of test, unless the called server is a service', async () => {
     const { db } = await develop();
-    const reason = `web reaches localhost:${db} (DB_URL), which is db of clusterctl start`;
-    write('.env', `DB_URL=tcp://localhost:${db}`);
+    const reason = `web reaches localhost:${db} (PEER), which is db of clusterctl start`;
+    write('.env', `PEER=tcp://localhost:${db}`);
     scenario('');
     await expectRefusal('clusterctl chaos run s.yaml', reason);
     await expectRefusal('clusterctl chaos explore s.yaml --plan', reason);
@@ -311,11 +311,11 @@ describe('beside the development copies of its entries', () => {
     await expectRefusal('env CLUSTERCTL_SHARE_DATA=1 clusterctl chaos run s.yaml', reason);
     await expectEnd('clusterctl test touch ran', 'reaches-development');
 
-    write('.env', `DB_URL=tcp://localhost:${db}\nLAZY=1`);
-    await expectRefusal('clusterctl chaos run s.yaml', `web may reach localhost:${db} (DB_URL)`);
+    write('.env', `PEER=tcp://localhost:${db}\nLAZY=1`);
+    await expectRefusal('clusterctl chaos run s.yaml', `web may reach localhost:${db} (PEER)`);
     await expectEnd('clusterctl chaos run s.yaml', 'reaches-development');
-    write('.env', `DB_URL=tcp://localhost:${db}`);
-    settings(undefined, undefined, 'services: { shared: { env: DB_URL, shareData: true } }');
+    write('.env', `PEER=tcp://localhost:${db}`);
+    settings(undefined, undefined, 'services: { shared: { env: PEER, shareData: true } }');
     expect(await succeed('clusterctl chaos run s.yaml')).not.toContain('clusterctl start');
   }, 240_000);
 });
