@@ -16,11 +16,7 @@ import {
   stopCluster,
   usualLoads,
 } from './support/member-load.ts';
-
-function option(name: string): string | undefined {
-  const at = process.argv.indexOf(`--${name}`);
-  return at < 0 ? undefined : process.argv[at + 1];
-}
+import { option } from './support/option.ts';
 
 const quick = process.argv.includes('--quick');
 const rounds = Number(option('rounds') ?? (quick ? 1 : 3));

@@ -10,6 +10,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { cpuMicros } from '../test/support/process-use.ts';
+import { option } from './support/option.ts';
 
 const realFolder = process.env['REAL_ETCD_DIR'] ?? '';
 if (!existsSync(join(realFolder, 'benchmark'))) {
@@ -17,13 +18,9 @@ if (!existsSync(join(realFolder, 'benchmark'))) {
   process.exit(2);
 }
 
-function option(name: string, otherwise: number): number {
-  const at = process.argv.indexOf(`--${name}`);
-  return at < 0 ? otherwise : Number(process.argv[at + 1]);
-}
-const rounds = option('rounds', 8);
-const total = option('total', 5_000);
-const clients = option('clients', 50);
+const rounds = Number(option('rounds') ?? 8);
+const total = Number(option('total') ?? 5_000);
+const clients = Number(option('clients') ?? 50);
 
 interface Sample {
   readonly perSecond: number;

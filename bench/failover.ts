@@ -6,9 +6,9 @@
 import { join, resolve } from 'node:path';
 import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
 import { type Cluster, median, realFolder, type Subject, startCluster, stopCluster } from './support/member-load.ts';
+import { option } from './support/option.ts';
 
-const at = process.argv.indexOf('--rounds');
-const rounds = at < 0 ? 5 : Number(process.argv[at + 1]);
+const rounds = Number(option('rounds') ?? 5);
 const betweenWritesMs = 5;
 const subjects: readonly Subject[] = [
   { name: 'bundled', binary: resolve('dist/shims/etcd') },

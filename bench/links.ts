@@ -16,6 +16,7 @@ import type { RunStatus } from '../src/supervisor/control/protocol.ts';
 import { freePorts } from '../test/support/ports.ts';
 import { until } from '../test/support/until.ts';
 import { loads, serveEchoes, serveOrders } from './support/echo.ts';
+import { option } from './support/option.ts';
 
 /** One way from a client to its server. */
 interface Way {
@@ -34,11 +35,6 @@ interface Sample {
 
 const closers: (() => unknown)[] = [];
 
-function option(name: string, byDefault: number): number {
-  const at = process.argv.indexOf(`--${name}`);
-  return at < 0 ? byDefault : Number(process.argv[at + 1]);
-}
-
 async function compare(rounds: number): Promise<void> {
   const direct = await startRun('direct', null);
   const ways: Way[] = [direct, await startRun('own addresses', 'off'), await startRun('tap', 'on')];
@@ -47,7 +43,7 @@ async function compare(rounds: number): Promise<void> {
   else ways.push(await startToxiproxy(toxiproxy, direct.orders, direct.echoPort));
   console.log(`| median µs (CPU µs between the ends) | ${ways.map(({ name }) => name).join(' | ')} |`);
   console.log(`|---|${'---|'.repeat(ways.length)}`);
-  for (const load of Object.keys(loads).slice(0, option('loads', Infinity))) {
+  for (const load of Object.keys(loads).slice(0, Number(option('loads') ?? Infinity))) {
     // The first round lets V8 compile.
     for (const way of ways) await measure(way, load);
     const samples = new Map(ways.map((way): [Way, Sample[]] => [way, []]));
@@ -123,7 +119,7 @@ if (process.argv[2] === 'echo') serveEchoes(port);
 else if (process.argv[2] === 'client') serveOrders(port, Number(process.env['CLUSTERCTL_PORT_ECHO']));
 else {
   try {
-    await compare(option('rounds', 6));
+    await compare(Number(option('rounds') ?? 6));
   } finally {
     for (const close of closers.reverse()) await close();
   }

@@ -13,6 +13,7 @@ import { runVariable } from '../src/run/variables.ts';
 import { askSupervisor } from '../src/supervisor/control/client.ts';
 import { controlFolder, socketPath } from '../src/supervisor/control/path.ts';
 import { historyFile } from '../src/supervisor/history/files.ts';
+import { option } from './support/option.ts';
 
 /** The built library, as programs load it. */
 const { startCluster }: typeof import('clusterctl') = createRequire(import.meta.url)(resolve('dist/index.js'));
@@ -20,13 +21,8 @@ const { startCluster }: typeof import('clusterctl') = createRequire(import.meta.
 /** When each phase of a start ended, in milliseconds after the call. */
 type Phases = Readonly<Record<string, number>>;
 
-function option(name: string, byDefault: number): number {
-  const at = process.argv.indexOf(`--${name}`);
-  return at < 0 ? byDefault : Number(process.argv[at + 1]);
-}
-
-const members = option('members', 3);
-const rounds = option('rounds', 15);
+const members = Number(option('members') ?? 3);
+const rounds = Number(option('rounds') ?? 15);
 
 /** Returns the phases as the members' logs tell them. A phase ends when the last member has reached it. */
 async function phasesOf(cluster: Cluster, calledMs: number, readyMs: number): Promise<Phases> {

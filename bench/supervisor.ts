@@ -19,6 +19,7 @@ import { cpus, loadavg, tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { execaSync } from 'execa';
+import { option } from './support/option.ts';
 
 interface Tool {
   readonly name: string;
@@ -34,11 +35,6 @@ const kernelTicksPerSecond = 100;
 const sampleIntervalMs = 20;
 /** A tool that does not end in time is reported, killed and left out of later rounds. */
 const timeoutMs = 60_000;
-
-function option(name: string): string | undefined {
-  const at = process.argv.indexOf(`--${name}`);
-  return at < 0 ? undefined : process.argv[at + 1];
-}
 
 const linesEach = Number(option('lines') ?? 1_000_000);
 const processCount = Number(option('processes') ?? 100);

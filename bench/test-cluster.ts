@@ -12,12 +12,12 @@ import type { Cluster, ClusterOptions } from 'clusterctl';
 import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
 import { childrenOf, cpuMicros, residentMegabytes } from '../test/support/process-use.ts';
 import { realProgram } from '../test/support/real-etcd.ts';
+import { option } from './support/option.ts';
 
 /** The built library, as programs load it. */
 const { startCluster }: typeof import('clusterctl') = createRequire(import.meta.url)(resolve('dist/index.js'));
 
-const roundsAt = process.argv.indexOf('--rounds');
-const rounds = roundsAt < 0 ? 7 : Number(process.argv[roundsAt + 1]);
+const rounds = Number(option('rounds') ?? 7);
 if (!(rounds >= 1)) throw new Error('--rounds must be at least 1');
 /** In each round, this many tests write `keys` keys each, and reset the cluster. */
 const tests = 20;

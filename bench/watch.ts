@@ -9,6 +9,7 @@ import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
 import { TestMember } from '../test/support/member.ts';
 import { cpuMicros, residentMegabytes } from '../test/support/process-use.ts';
 import { WatchReceiver } from '../test/support/watch-receiver.ts';
+import { option } from './support/option.ts';
 
 interface Load {
   readonly name: string;
@@ -29,11 +30,6 @@ interface Sample {
 }
 
 const putsAtOnce = 8;
-
-function option(name: string): string | undefined {
-  const at = process.argv.indexOf(`--${name}`);
-  return at < 0 ? undefined : process.argv[at + 1];
-}
 
 const quick = process.argv.includes('--quick');
 const rounds = Number(option('rounds') ?? (quick ? 1 : 3));

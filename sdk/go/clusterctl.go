@@ -150,11 +150,6 @@ func (c *Cluster) Call(command string, result any, options ...Options) error {
 	for _, q := range r.Qualifiers {
 		fmt.Fprintf(os.Stderr, "clusterctl: %s: %s\n", c.t.Name(), q)
 	}
-	if len(r.Qualifiers) == 0 { // an older program sends none
-		for _, warning := range r.Warnings {
-			c.t.Logf("clusterctl: warning: %s", warning)
-		}
-	}
 	// Other goroutines may be reading the fields, so they are not written in vain.
 	if now := r.Cluster; now != nil && !(slices.Equal(c.Members, now.Members) && maps.Equal(c.Env, now.Env)) {
 		c.Endpoints, c.Members, c.TLS, c.Env = now.Endpoints, now.Members, now.TLS, now.Env
@@ -184,8 +179,7 @@ func (c *Cluster) logIfFailed() {
 		return
 	}
 	var lines string
-	// An older program has no summary.
-	if err := c.Call("summary", &lines); err != nil && c.Call("last-lines", &lines) != nil {
+	if err := c.Call("summary", &lines); err != nil {
 		lines = err.Error()
 	}
 	c.t.Logf("summary of the cluster:\n%s", lines)

@@ -40,7 +40,6 @@ type reply struct {
 	Code, Error string
 	Result      json.RawMessage
 	Cluster     *Cluster
-	Warnings    []string
 	Qualifiers  []qualifier
 }
 

@@ -12,8 +12,6 @@ interface Row {
   readonly level: QualifierLevel;
   /** The qualifier's cause is the choice or the timing of steps. A search generates its own steps, so there the qualifier is only a hint. */
   readonly isOfSteps?: true;
-  /** The released field `warnings` of a result has this hint. */
-  readonly isInWarnings?: true;
   /** The blocker says that the test would reach development, or change data that is not the test's own: see `endsTest`. */
   readonly isHarmful?: true;
   /** A command that is no test, such as `start`, prints this item as a warning. */
@@ -330,31 +328,26 @@ const table = {
   },
   'slow-start': {
     level: 'hint',
-    isInWarnings: true,
     meaning: 'the run is still waiting for a port',
     remedy: 'use `$CLUSTERCTL_PORT_NAME`, or set `port` for the process; after a heal, read the log of the member',
   },
   'start-repeated': {
     level: 'hint',
-    isInWarnings: true,
     meaning: 'a cluster did not form, and was started again with other addresses',
     remedy: 'set [`cluster.realAddresses`](links.md#real-addresses)',
   },
   'removal-panic': {
     level: 'hint',
-    isInWarnings: true,
     meaning: 'a removed member of real etcd has panicked, which is a known bug of etcd',
     remedy: 'stop the member before its removal, as `fault remove` does',
   },
   'interrupted-connect': {
     level: 'hint',
-    isInWarnings: true,
     meaning: 'under the tap, a signal can make `connect()` fail',
     remedy: 'retry after `EINTR`, or install what [the helpers](platforms.md#helpers) need',
   },
   cleanup: {
     level: 'hint',
-    isInWarnings: true,
     meaning: 'files, keys or zombie processes may be left',
     remedy: 'remove what the message names; in a container, use `docker run --init`',
   },
@@ -519,7 +512,7 @@ export function isQualifierCode(word: string): word is QualifierCode {
   return Object.hasOwn(table, word);
 }
 
-/** Returns a hint for each word that is not the code of a warning. It is no error, because a stored file may have a code of an earlier release. */
+/** Returns a hint for each word that is not the code of a warning. It is no error, because a stored file may have a code that no longer exists. */
 export function acceptanceHints(words: readonly string[], place: string | null = null): readonly Hint[] {
   const known: readonly string[] = qualifierCodes.filter((code) => table[code].level === 'warning');
   return [...new Set(words)]

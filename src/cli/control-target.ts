@@ -6,19 +6,19 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
+import { version } from '../base/system/version.ts';
 import { defaultOptions, defaultProcfile, procfileLocation, sourceOf, stateDirOf } from '../run/options.ts';
 import { repeatsTestFlags } from '../run/sharing/test-flags.ts';
 import { runVariable } from '../run/variables.ts';
 import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
 import { awaitRenewals } from '../supervisor/control/living-runs.ts';
-import { type Origin, originAt, readOrigins, socketsOf } from '../supervisor/control/origin.ts';
-import { controlFolder, filesIn, formerSource, type Source, sourceText } from '../supervisor/control/path.ts';
+import { type Origin, readOrigins, socketsOf } from '../supervisor/control/origin.ts';
+import { controlFolder, filesIn, type Source, sourceText } from '../supervisor/control/path.ts';
 import type { AnyRequest, ControlReply, ProcessStatus, RunStatus } from '../supervisor/control/protocol.ts';
 import { readToken, tokenBeside } from '../supervisor/control/token.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
 import { complain } from './complain.ts';
 import type { Values } from './flags.ts';
-import { linkOf } from './former-link.ts';
 import { projectFolder } from './project-folder.ts';
 import { settingsFiles } from './read-settings.ts';
 import { runOptions } from './run-options.ts';
@@ -27,6 +27,9 @@ import type { targetFlags } from './shared-flags.ts';
 export type TargetValues = Values<typeof targetFlags>;
 /** The flags that name a run, without the flags that reach a run over TCP. */
 type RunName = Omit<TargetValues, 'control-tcp' | 'control-token-file'>;
+
+/** Only `status`, `logs`, `endpoints`, `etcdctl` and `stop` work with the run of any release. */
+export type Releases = 'this' | 'any';
 
 export const notResponding = 'the supervisor does not respond: if it is suspended (Ctrl-Z), resume it with fg';
 
@@ -40,44 +43,49 @@ export interface ControlTarget {
  * only supervisor that was started from this folder. Never returns another supervisor: a command must not change an unintended
  * run. The error lists the other runs, with the flags that select those runs.
  */
-export async function findSupervisor(flags: TargetValues): Promise<Result<ControlTarget, string>> {
+export async function findSupervisor(
+  flags: TargetValues,
+  releases: Releases = 'this',
+): Promise<Result<ControlTarget, string>> {
   const found = await search(flags);
-  return found.type === 'found' ? ok(found.target) : err(found.problem);
+  return found.type === 'found' ? accepted(found.target, releases) : err(found.problem);
 }
 
 /**
  * The same for read-only commands. In a folder without a Procfile, such commands may use the only running supervisor, and
  * identify that supervisor on standard error.
  */
-export async function findSupervisorToShow(flags: TargetValues): Promise<Result<ControlTarget, string>> {
+export async function findSupervisorToShow(
+  flags: TargetValues,
+  releases: Releases = 'this',
+): Promise<Result<ControlTarget, string>> {
   const found = await search(flags);
-  if (found.type === 'found') return ok(found.target);
+  if (found.type === 'found') return accepted(found.target, releases);
   const [only] = found.others;
   const isClear = !isChosen(flags) && !existsSync(resolve(projectFolder(), procfileLocation(runOptions(flags))));
   if (only === undefined || found.others.length > 1 || !isClear) return err(found.problem);
   complain(`nothing runs here: showing ${only.status.source} (process ${only.status.pid})`);
-  return ok(only);
+  return accepted(only, releases);
 }
 
-/** Sends a request. A supervisor that exits, or does not know the request, becomes an error for the user. */
+/** Sends a request. A supervisor that exits becomes an error for the user. */
 export async function askTarget(target: ControlTarget, request: AnyRequest): Promise<ControlReply> {
   const reply = await askSupervisor(target.address, request);
-  if (reply === null)
-    return err(`the supervisor (process ${target.status.pid}) exited without a response: see clusterctl logs`);
-  if (reply.ok) return reply;
-  const isUnknown = reply.code === 'unknown-command' || (await isUnknownFault(request, reply.error));
-  return isUnknown ? err(versionMismatch(target)) : reply;
+  return reply ?? err(`the supervisor (process ${target.status.pid}) exited without a response: see clusterctl logs`);
 }
 
-/** Whether the supervisor has rejected a field of a fault that is valid in this version. Such an error begins with the field's path. */
-async function isUnknownFault(request: AnyRequest, error: string): Promise<boolean> {
-  if (request.command !== 'fault' || request.fault === undefined || !error.startsWith('fault.')) return false;
-  const { checkFaultCommand } = await import('../faults/planning/check-command.ts');
-  return checkFaultCommand(request.fault).ok;
+/** Returns the target, or what to do if another release runs it. */
+export function ofThisRelease(target: ControlTarget): Result<ControlTarget, string> {
+  return target.status.release === version ? ok(target) : err(versionMismatch(target));
 }
 
 export function versionMismatch({ status }: ControlTarget): string {
-  return `the supervisor (process ${status.pid}) runs another version of clusterctl: stop the run and start it again`;
+  const other = status.release ?? '0.11.0 or older';
+  return `the supervisor (process ${status.pid}) runs clusterctl ${other}, and this is ${version}: stop the run and start it again`;
+}
+
+function accepted(target: ControlTarget, releases: Releases): Result<ControlTarget, string> {
+  return releases === 'any' ? ok(target) : ofThisRelease(target);
 }
 
 type Search =
@@ -100,12 +108,7 @@ async function search(flags: TargetValues): Promise<Search> {
   if (here !== null) return { type: 'found', target: here };
   const several = await severalRunsProblem(flags);
   if (several !== null) return missing(several);
-  // Without a note, only the run itself has told that it belongs to another checkout.
-  const unnoted = sourcesHere(flags)
-    .flatMap(socketsOf)
-    .filter((socket) => originAt(socket) === null);
-  const isForeign = (await Promise.all(unnoted.map(targetAt))).some((target) => target?.link !== undefined);
-  if (!isForeign && (await mayRun(flags))) return missing(notResponding);
+  if (await mayRun(flags)) return missing(notResponding);
   const sockets = filesIn(folder.value, '.sock').filter((file) =>
     lstatSync(file, { throwIfNoEntry: false })?.isSocket(),
   );
@@ -209,23 +212,16 @@ export async function anyListens(sources: readonly Source[]): Promise<boolean> {
 
 /** Returns the supervisor of exactly this source, or null if none responds. */
 export async function findRunOf(source: Source): Promise<ControlTarget | null> {
-  const own = socketsOf(source);
-  const former = formerSource(source);
-  const unnoted = (former === null ? [] : socketsOf(former)).filter((socket) => originAt(socket) === null);
-  for (const socket of [...own, ...unnoted]) {
+  for (const socket of socketsOf(source)) {
     const target = await targetAt(socket);
-    if (target === null) continue;
-    if (target.link === undefined ? own.includes(socket) : target.link === sourceText(source)) return target;
+    if (target !== null) return target;
   }
   return null;
 }
 
-async function targetAt(socket: string): Promise<(ControlTarget & { readonly link?: string }) | null> {
+async function targetAt(socket: string): Promise<ControlTarget | null> {
   const reply = await askSupervisor(socket, { command: 'status', names: [] });
-  if (reply?.ok !== true) return null;
-  const { status } = reply;
-  const link = await linkOf(socket, status);
-  return link === null ? { address: socket, status } : { address: socket, status: { ...status, source: link }, link };
+  return reply?.ok === true ? { address: socket, status: reply.status } : null;
 }
 
 async function findOverTcp(

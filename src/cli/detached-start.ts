@@ -22,8 +22,6 @@ import { configFile } from '../run/read-config.ts';
 import { envFilesOf } from '../run/read-env.ts';
 import { blockedByUnset, describeWait, pendingWaits, readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
-import { mayListen } from '../supervisor/control/client.ts';
-import { foreignRunAt } from '../supervisor/control/origin.ts';
 import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { endpointsValue } from '../supervisor/etcd/endpoint.ts';
 import { readIfThere, removeIfThere } from '../supervisor/small-files.ts';
@@ -71,13 +69,6 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
     );
   }
   const socket = socketPath(folder.value, source);
-  const foreign = foreignRunAt(socket, source);
-  if (foreign !== null && (await mayListen(socket))) {
-    const link = shellWord(sourceText(foreign.source));
-    return failed(
-      `an earlier release (process ${foreign.pid}) runs ${link}, which links to this Procfile, and has its control socket: end that run with clusterctl stop -f ${link}, and start both again`,
-    );
-  }
   await readDescriptors(runOptions(flags));
   const handover = pipeHandover();
   const file = socket.replace(/\.sock$/, '.said');

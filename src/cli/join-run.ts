@@ -1,11 +1,18 @@
 /** Opens the dashboard on the run of another process. Leaving the dashboard stops nothing. */
-import { ok } from '../base/result.ts';
+import { err, ok } from '../base/result.ts';
 import { connectDashboard, type DashboardConnection } from '../supervisor/control/dashboard-client.ts';
 import { readUnfinished } from '../supervisor/history/unfinished.ts';
 import { withLeaveKey } from '../ui/input/keymap.ts';
 import { commandText, type DashboardSource, type LogHistory } from '../ui/source.ts';
 import { complain, failed } from './complain.ts';
-import { askTarget, type ControlTarget, nearby, versionMismatch, wordsNaming } from './control-target.ts';
+import {
+  askTarget,
+  type ControlTarget,
+  nearby,
+  ofThisRelease,
+  versionMismatch,
+  wordsNaming,
+} from './control-target.ts';
 import { requestOf, resultOf } from './dashboard-actions.ts';
 import { RunLoad } from './dashboard-load.ts';
 import { type DashboardSettings, dashboardSettings } from './dashboard-settings.ts';
@@ -18,11 +25,8 @@ const silenceTimeoutMs = 3_000;
 
 /** Resolves to the exit code when the user has left or the run has ended. */
 export async function joinRun(target: ControlTarget, color: ColourChoice): Promise<number> {
-  const connection = await connectDashboard(target.address);
-  if (!connection.ok) {
-    const reason = connection.code === 'unknown-command' ? versionMismatch(target) : connection.error;
-    return failed(`cannot open the dashboard: ${reason}`);
-  }
+  const connection = ofThisRelease(target).ok ? await connectDashboard(target.address) : err(versionMismatch(target));
+  if (!connection.ok) return failed(`cannot open the dashboard: ${connection.error}`);
   try {
     const settings = await dashboardSettings(connection.value.setup.config, { tui: true, color });
     return settings.ok ? await show(target, connection.value, settings.value) : failed(settings.error);

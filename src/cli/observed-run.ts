@@ -7,7 +7,13 @@ import type { Run } from '../run/run.ts';
 import type { RunStatus } from '../supervisor/control/protocol.ts';
 import { eventsMax, type Observation } from '../supervisor/observe/model.ts';
 import { failed, misused } from './complain.ts';
-import { askTarget, findSupervisorToShow, type TargetValues, versionMismatch } from './control-target.ts';
+import {
+  askTarget,
+  findSupervisorToShow,
+  type Releases,
+  type TargetValues,
+  versionMismatch,
+} from './control-target.ts';
 import { type RemoteValues, remoteFlagProblem, remoteOptions } from './remote-flags.ts';
 
 export const noCluster =
@@ -25,6 +31,7 @@ export interface ObservedRun {
 export async function observedCluster(
   flags: TargetValues & RemoteValues,
   watch: (run: Run) => Promise<unknown>,
+  releases: Releases = 'this',
 ): Promise<Result<ObservedRun, number>> {
   const { procfile, members } = flags;
   const ofRun = { 'state-dir': flags['state-dir'], 'rpc-port': flags['rpc-port'], 'control-tcp': flags['control-tcp'] };
@@ -32,7 +39,7 @@ export async function observedCluster(
   if (problem !== null) return err(misused(problem));
   if (flags.endpoints != null)
     return (await import('./watch-remote.ts')).watchRemote(remoteOptions(flags, process.cwd()), watch);
-  const target = await findSupervisorToShow(flags);
+  const target = await findSupervisorToShow(flags, releases);
   if (!target.ok) return err(failed(target.error));
   const reply = await askTarget(target.value, { command: 'observation' });
   if (!reply.ok) return err(failed(reply.error));

@@ -9,6 +9,7 @@ import { errnoCode } from '../base/go/errno.ts';
 import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
 import { lenientPolicy, mergedPolicy, qualifier, type WarningPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
+import { version } from '../base/system/version.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
 import { withoutPasswords } from '../chaos/evidence/scenario-copy.ts';
@@ -25,7 +26,7 @@ import { qualifierRecord } from '../chaos/search/trial-qualifiers.ts';
 import { isSlowToStop } from '../chaos/slow-stop.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
 
-const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`;
+const program = `clusterctl ${version}`;
 
 export interface PlayOptions {
   readonly seed: number;

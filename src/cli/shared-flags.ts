@@ -190,16 +190,13 @@ export const targetFlags = {
 /** Text or JSON, for `output.ts`. */
 export const outputFlags = grouped('Output', {
   json: switchFlag('Print JSON'),
-  output: {
-    ...optional(taking('FORMAT', choiceFlag('Output format', 'text', 'json', 'ndjson'))),
-    aliases: ['findings'],
-  },
+  output: optional(taking('FORMAT', choiceFlag('Output format', 'text', 'json', 'ndjson'))),
 });
 
 const color: Flag<ColourChoice> = {
   ...taking('WHEN', choiceFlag('When to use colours', 'auto', 'always', 'never')),
   group: 'Output',
-  aliases: ['c', 'colour'],
+  aliases: ['c'],
   standsAlone: true,
   parse(text) {
     if (text === 'auto') return ok(text);

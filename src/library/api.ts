@@ -302,9 +302,6 @@ export interface PassedCheck {
   readonly detail: string;
 }
 
-/** @deprecated Use `PassedCheck`. */
-export type Kept = PassedCheck;
-
 /** A running cluster. All methods reject with a ClusterError. */
 export interface Cluster extends AsyncDisposable {
   readonly members: readonly Member[];

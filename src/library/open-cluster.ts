@@ -41,7 +41,7 @@ export async function openCluster(options: ClusterOptions, show: ShowQualifier):
   const warnings = new Warnings(policy, show);
   try {
     const supervisor = await startWith(options);
-    warnings.add(supervisor.ready.qualifiers, { isReleased: options.procfile !== undefined });
+    warnings.add(supervisor.ready.qualifiers);
     return new RunningCluster(supervisor, warnings);
   } catch (error) {
     warnings.endTest();

@@ -624,7 +624,7 @@ export class RunningCluster implements Cluster {
       : this.#changes.track(ask));
     this.#warnings.ofReply(fault, status.services ?? []);
     if (command.type === 'heal') {
-      this.#warnings.add(qualifiersOf('no-effect', ineffectiveWarnings(fault.faults)), { isReleased: true });
+      this.#warnings.add(qualifiersOf('no-effect', ineffectiveWarnings(fault.faults)));
       await this.#judge({ type: 'healed' });
     }
     if (command.type === 'heal' || command.type === 'restart') await this.#untilMembersListen();

@@ -21,11 +21,7 @@ import {
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import { ClusterError } from './api.ts';
 
-/**
- * `isReleased`: the field `warnings` of a session has such an item. That field gets no other items, because Python may
- * raise its items.
- */
-export type ShowQualifier = (item: Qualifier, isReleased: boolean) => void;
+export type ShowQualifier = (item: Qualifier) => void;
 
 /** The exit code of a program that has ended before a warning could fail its test, as for an inconclusive scenario. */
 const inconclusiveExitCode = 3;
@@ -60,12 +56,12 @@ export class Warnings {
     this.add(acceptanceHints(policy.acceptWarnings));
   }
 
-  add(items: readonly Qualifier[], { isReleased = false } = {}): void {
+  add(items: readonly Qualifier[]): void {
     for (const item of underPolicy(items, this.#currentPolicy)) {
       const line = qualifierLine(item);
       if (this.#known.has(line)) continue;
       this.#known.add(line);
-      this.#show(item, isReleased);
+      this.#show(item);
       if (!preventsPass(item, this.#policy)) continue;
       if (this.#pending.length === 0) process.once('exit', this.#onExit);
       this.#pending = [...this.#pending, item];
@@ -83,8 +79,7 @@ export class Warnings {
       ...(doubt === undefined ? [] : [qualifier('no-effect', doubt)]),
       ...(hitsService ? qualifiersOf('partial-fault', unseen).map(asHint) : []),
     ];
-    this.add(misses, { isReleased: true });
-    this.add(qualifiers);
+    this.add([...misses, ...qualifiers]);
   }
 
   /** Accepts these codes for all of the current test, also for the test's earlier warnings. */

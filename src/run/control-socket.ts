@@ -9,7 +9,7 @@ import { qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
 import { listRun, unlistRun } from '../supervisor/control/living-runs.ts';
-import { noteOrigin, removeAlias, removeOrigin } from '../supervisor/control/origin.ts';
+import { noteOrigin, removeOrigin } from '../supervisor/control/origin.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
@@ -65,7 +65,6 @@ export class ControlSocket {
     this.#isClosed = true;
     await this.#reconciling?.catch(() => {});
     this.#unlist();
-    if (this.#current !== null) removeAlias(this.#current);
     await Promise.all(this.#servers.map((server) => server.close()));
   }
 
@@ -87,7 +86,6 @@ export class ControlSocket {
     if (current === null || socketPath(dirname(current.socket), source) === current.socket) return;
     if (this.isOpen) {
       removeOrigin(current.socket);
-      removeAlias(current);
       void this.#servers.at(-1)?.stopListening();
     }
     this.#current = null;

@@ -5,6 +5,7 @@ import type { Activity } from '../base/activity.ts';
 import { endsTest, isQualifierCode, type Qualifier, qualifier, qualifiersOf, rowOf } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { SerialQueue } from '../base/serial-queue.ts';
+import { version } from '../base/system/version.ts';
 import { messageOf } from '../base/thrown.ts';
 import { tryOr } from '../base/try-or.ts';
 import type { FaultController } from '../faults/control/controller.ts';
@@ -140,6 +141,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   };
   const status = (): RunStatus => ({
     version: 1,
+    release: version,
     pid: process.pid,
     source: sourceText(run.source),
     startedAt: startedAt.toISOString(),

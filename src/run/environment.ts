@@ -32,7 +32,7 @@ export async function runEnvironment(options: RunOptions): Promise<RunEnvironmen
 
 /** Returns `options` with the run's choice in place of each default. */
 export function withRunDefaults(options: RunOptions, run: RunEnvironment): RunOptions {
-  const { files, rules } = envFlagsOf(run);
+  const { files, rules } = run.envFlags;
   return {
     ...options,
     procfile: options.procfile ?? run.procfile,
@@ -46,11 +46,7 @@ export function withRunDefaults(options: RunOptions, run: RunEnvironment): RunOp
 /** Whether these are the env files that the run was started with. The descriptors of two processes are different pipes. */
 export function areEnvFilesOfRun(lists: EnvFileLists, run: RunEnvironment): boolean {
   const hasDescriptor = lists.flat().some((file) => descriptorOf(file) !== null);
-  return !hasDescriptor && isDeepStrictEqual(absoluteLists(lists), envFlagsOf(run).files);
-}
-
-function envFlagsOf({ envFlags, envFiles, envRules }: RunEnvironment): NonNullable<RunEnvironment['envFlags']> {
-  return envFlags ?? { files: envFiles === null ? null : [envFiles], rules: envRules };
+  return !hasDescriptor && isDeepStrictEqual(absoluteLists(lists), run.envFlags.files);
 }
 
 function absoluteLists(lists: EnvFileLists): EnvFileLists {

@@ -1,10 +1,10 @@
 /** Releases up to 0.10.0 kept one log history for all checkouts that link the same Procfile. This module finds a checkout's part in that history. */
 import { constants, cpSync, existsSync, renameSync, rmSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { basename } from 'node:path';
 import { qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
-import { socketsOf, stateHomeOf } from '../supervisor/control/origin.ts';
-import { controlFolder, formerSource, type Source, socketPath } from '../supervisor/control/path.ts';
+import { originAt, socketsOf, stateHomeOf } from '../supervisor/control/origin.ts';
+import { controlFolder, formerSource, type Source, sourceText } from '../supervisor/control/path.ts';
 import { historyFolder, historyNames } from '../supervisor/history/files.ts';
 import { stateDirOf } from './options.ts';
 import type { Report } from './report.ts';
@@ -15,9 +15,12 @@ export function formerHistory(source: Source): string | null {
   const former = formerSource(source);
   if (former === null || source.type !== 'procfile') return null;
   const stateDir = stateDirOf({ procfile: source.file, members: null, stateDir: null });
-  const isNoted = socketsOf(source).some((socket) => socket === socketPath(dirname(socket), former));
+  const isNoted = socketsOf(former).some((socket) => {
+    const origin = originAt(socket);
+    return origin !== null && sourceText(origin.source) === sourceText(source);
+  });
   if (!isNoted && (!existsSync(stateDir) || isIgnoringItself(stateDir))) return null;
-  const folder = historyFolder(former, { XDG_STATE_HOME: stateHomeOf(source), ...process.env }, controlFolder);
+  const folder = historyFolder(former, { XDG_STATE_HOME: stateHomeOf(former), ...process.env }, controlFolder);
   return folder.ok && historyNames(folder.value).length > 0 ? folder.value : null;
 }
 

@@ -1,5 +1,6 @@
 /** Small files that other processes may remove at any moment. A missing file reads as empty, and removing a missing file is not an error. */
-import { chmodSync, readdirSync, renameSync, statSync, unlinkSync, writeFileSync } from 'node:fs';
+import { readdirSync, statSync, unlinkSync, writeFileSync } from 'node:fs';
+import { replaceFile } from '../base/files/replace-file.ts';
 import { readBytes } from '../base/files/text-file.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { tryOr } from '../base/try-or.ts';
@@ -43,13 +44,6 @@ export function createIfMissing(file: string, text: string, mode = 0o666): boole
 export function keepFile(file: string, text: string, mode: number): boolean {
   const writtenMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   if (Date.now() - writtenMs < renewalMs && readIfThere(file) === text) return false;
-  const unfinished = `${file}.${process.pid}.new`;
-  try {
-    writeFileSync(unfinished, text, { mode });
-    chmodSync(unfinished, mode);
-    renameSync(unfinished, file);
-  } finally {
-    removeIfThere(unfinished);
-  }
+  replaceFile(file, text, mode);
   return true;
 }

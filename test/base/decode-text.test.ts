@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeText, findUndecoded } from '../../src/base/decode-text.ts';
+import { textOf } from '../../src/base/files/text-file.ts';
 
 const text = 'web: é 😀\r\nworker: x\r\n';
 
@@ -8,15 +9,13 @@ describe('a text file', () => {
   it.each([
     ['UTF-16LE with a mark, as Windows PowerShell writes it', Buffer.from(`\ufeff${text}`, 'utf16le')],
     ['UTF-16BE with a mark', Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
-    ['UTF-16LE without a mark', Buffer.from(text, 'utf16le')],
-    ['UTF-16BE without a mark', Buffer.from(text, 'utf16le').swap16()],
   ])('in %s is read', (_, bytes) => {
     expect(decodeText(bytes)).toEqual({ text, savedAs: 'UTF-16' });
   });
 
-  it('with carriage returns alone has lines', () => {
-    expect(decodeText(Buffer.from('a\rb\r')).text).toBe('a\nb\n');
-    expect(decodeText(Buffer.from('a\rb\r\n'))).toEqual({ text: 'a\rb\r\n', savedAs: null });
+  it('with carriage returns alone is refused', () => {
+    expect(() => textOf(Buffer.from('A=1\rB=2\r'), '.env')).toThrow('save it with line feeds');
+    expect(textOf(Buffer.from('A=1\r\n'), '.env').text).toBe('A=1\r\n');
   });
 
   it('in UTF-8 stays as it is, its mark too', () => {

@@ -11,9 +11,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { findRunOf } from '../../src/cli/control-target.ts';
 import { formerHistory, inheritHistory } from '../../src/run/former-history.ts';
 import { defaultOptions } from '../../src/run/options.ts';
 import { DataRecords } from '../../src/run/sharing/data-records.ts';
@@ -22,7 +21,6 @@ import { repeatsTestFlags, testFlagsEnv } from '../../src/run/sharing/test-flags
 import { StateFolder } from '../../src/run/state-folder.ts';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
 import type { Handler } from '../../src/supervisor/control/connection.ts';
-import { noteOrigin } from '../../src/supervisor/control/origin.ts';
 import { type Source, socketPath, sourceText } from '../../src/supervisor/control/path.ts';
 import type { ControlReply } from '../../src/supervisor/control/protocol.ts';
 import { ControlServer } from '../../src/supervisor/control/server.ts';
@@ -79,15 +77,13 @@ it.each([
   expect(socketPath('/run', procfile(path))).toBe(`/run/${keyOf(identity)}.sock`);
 });
 
-it('inside a test, -f means the test only in its own checkout, and in every checkout if the test is of 0.10.0', () => {
+it('inside a test, -f means the test only in its own checkout', () => {
   const isMeant = (path: string) => repeatsTestFlags({ ...defaultOptions, procfile: at(path) }, procfile(path), root);
   const [[name = '', description = ''] = []] = Object.entries(
     testFlagsEnv({ ...defaultOptions, procfile: at('one/Procfile') }),
   );
   vi.stubEnv(name, description);
   expect([isMeant('alias/Procfile'), isMeant('two/Procfile')]).toEqual([true, false]);
-  vi.stubEnv(name, JSON.stringify({ pid: 1, procfile: at('main/Procfile'), members: null }));
-  expect([isMeant('one/Procfile'), isMeant('two/Procfile')]).toEqual([true, true]);
 });
 
 it('a request that throws gets an error, and the next request a reply', async () => {
@@ -99,24 +95,8 @@ it('a request that throws gets an error, and the next request a reply', async ()
 });
 
 describe('a run that 0.10.0 has started from a linked Procfile', () => {
-  it('is found only from its own checkout', async () => {
+  it('is seen by a test', async () => {
     await listen(keyOf('main/Procfile'));
-    noteOldRun('one');
-    const found = await Promise.all(['one', 'two', 'main'].map((name) => findRunOf(procfile(`${name}/Procfile`))));
-    expect(found.map((target) => target?.status.source)).toEqual([at('one/Procfile'), undefined, undefined]);
-  });
-
-  it('is asked for its checkout after a cleaner has deleted its note', async () => {
-    const status = { pid: process.pid, source: at('main/Procfile') };
-    const reply = { ok: true, status, environment: { cwd: at('one'), procfile: null } } as unknown as ControlReply;
-    await listen(keyOf('main/Procfile'), async () => reply);
-    const found = await Promise.all(['one', 'two', 'main'].map((name) => findRunOf(procfile(`${name}/Procfile`))));
-    expect(found.map((target) => target?.status.source)).toEqual([at('one/Procfile'), undefined, undefined]);
-  });
-
-  it('is seen by a test, also after a cleaner has deleted its note', async () => {
-    await listen(keyOf('main/Procfile'));
-    expect(await askDevelopment(at('one/Procfile'))).toMatchObject([{ isOfProject: true, holdings: [] }]);
     noteOldRun('one');
     expect(await askDevelopment(at('one/Procfile'))).toMatchObject([{ hasProcfile: true, holdings: [] }]);
     expect(await askDevelopment(at('two/Procfile'))).toMatchObject([{ isOfProject: false, holdings: [] }]);
@@ -160,16 +140,6 @@ describe('a run that 0.10.0 has started from a linked Procfile', () => {
     expect(records.ownerOf(at('one/other'), 'script')).toBe('probably-start');
     expect(records.ownerOf(at('one/fixture'), 'db')).toBe('unknown');
   });
-});
-
-it('0.10.0 finds the run of a linked Procfile by the note of the run', async () => {
-  const source = procfile('one/Procfile');
-  noteOrigin({ source, folders: [], socket: await listen(keyOf('one/Procfile')) });
-  const { file } = JSON.parse(readFileSync(at(`clusterctl/${keyOf('one/Procfile')}.from`), 'utf8'));
-  // That release takes the real path of the file, or the path itself if there is no such file.
-  expect(() => realpathSync(file)).toThrow();
-  const socket = at(`clusterctl/${hashOf(`procfile:${resolve(file)}`)}.sock`);
-  expect(await askSupervisor(socket, { command: 'status', names: [] })).toMatchObject({ ok: true });
 });
 
 it('a link within the folder shares the ports of its target, unless 0.10.0 has reserved ports for the link', async () => {

@@ -237,8 +237,8 @@ describe('a running container', () => {
     for (const verb of ['attach', 'stop']) expect(await request(verb, running)).toMatchObject({ code: 'taken-over' });
   });
 
-  it.each(['silent', 'outdated'] as const)("is not taken over while the project's start is %s", async (state) => {
-    expect(await testBeside([running], [startOf(state)]).request('attach', running)).toContain(
+  it("is not taken over while the project's start is silent", async () => {
+    expect(await testBeside([running], [startOf('silent')]).request('attach', running)).toContain(
       'cannot tell what it uses',
     );
   });

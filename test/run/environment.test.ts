@@ -17,11 +17,3 @@ it('names the rules of the settings, but leaves the rules to the settings that e
   const run = await runEnvironment(defaultOptions);
   expect([run.envRules, withRunDefaults(defaultOptions, run).envRules]).toEqual(['compose', null]);
 });
-
-it('takes the files and rules from a supervisor of 0.10.0, which sends no envFlags', () => {
-  const run = { cwd: '/', variables: {}, procfile: null, config: null, stateDir: '/s' };
-  expect(withRunDefaults(defaultOptions, { ...run, envFiles: ['/a', '/b'], envRules: 'foreman' })).toMatchObject({
-    envFiles: [['/a', '/b']],
-    envRules: 'foreman',
-  });
-});

@@ -189,7 +189,7 @@ qualifier_listeners: list[Callable[[str], None]] = []
 
 
 def _print_qualifiers(reply: Any) -> None:
-    """Prints the qualifiers that `warnings` lacks. As Python warnings, they would fail suites run with -W error."""
+    """Prints the hints and the accepted warnings. As Python warnings, they would fail suites run with -W error."""
     for item in reply.get("qualifiers", []):
         text = f"{item['place']}: {item['text']}" if item["place"] else item["text"]
         if text not in reply["warnings"]:

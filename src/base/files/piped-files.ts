@@ -10,14 +10,14 @@ import { spawn } from 'node:child_process';
 import { existsSync, fstatSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isatty } from 'node:tty';
-import { type DecodedText, decodeText } from '../decode-text.ts';
+import type { DecodedText } from '../decode-text.ts';
 import { parseObject } from '../json-check.ts';
 import { type Hint, qualifier } from '../qualifier.ts';
 import type { Result } from '../result.ts';
 import { SerialQueue } from '../serial-queue.ts';
 import { tryOr } from '../try-or.ts';
 import { readPipe } from './read-pipe.ts';
-import { readBytes, textBytesMax, tooLong } from './text-file.ts';
+import { readBytes, textBytesMax, textOf, tooLong } from './text-file.ts';
 
 /** The bytes of pipes in base64. A key is an absolute path, and `/dev/fd/N` for a descriptor. */
 export type PipedFiles = Readonly<Record<string, string>>;
@@ -81,7 +81,7 @@ export function readProjectFile(file: string, bytesMax = textBytesMax): DecodedT
   if (!isPipe) contents.delete(keyOf(file));
   const bytes = isPipe ? pipedBytes(file) : readBytes(file, bytesMax);
   if (bytes.length > bytesMax) throw tooLong(file, bytesMax);
-  return decodeText(bytes);
+  return textOf(bytes, file);
 }
 
 /** Returns the text of a file without waiting for a writer, and without using up a pipe. Empty if no text can be read in this way. */

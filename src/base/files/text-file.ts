@@ -9,9 +9,16 @@ export const yamlBytesMax = 1024 * 1024;
 
 const chunkBytes = 64 * 1024;
 
-/** Reads a text. `file` is a path, or 0 for standard input. Throws the same errors as `readBytes`. */
+/** Reads a text. `file` is a path, or 0 for standard input. Throws the errors of `readBytes` and `textOf`. */
 export function readTextFile(file: string | 0, bytesMax = textBytesMax): DecodedText {
-  return decodeText(readBytes(file, bytesMax));
+  return textOf(readBytes(file, bytesMax), file);
+}
+
+/** Decodes the bytes of a file. Throws if its lines end with carriage returns alone, because they would read as one line. */
+export function textOf(bytes: Uint8Array, file: string | number): DecodedText {
+  const decoded = decodeText(bytes);
+  if (decoded.text.includes('\n') || !decoded.text.trim().includes('\r')) return decoded;
+  throw readError(file, 'its lines end with carriage returns alone: save it with line feeds');
 }
 
 /**
@@ -34,8 +41,11 @@ export function readBytes(file: string | number, bytesMax = textBytesMax): Buffe
   }
 }
 
-/** Returns an error with the same fields as one of node:fs. */
 export function tooLong(file: string | number, bytesMax: number): Error {
-  const message = `longer than ${bytesMax / 1024 / 1024} MiB, which is the limit: check the file name`;
+  return readError(file, `longer than ${bytesMax / 1024 / 1024} MiB, which is the limit: check the file name`);
+}
+
+/** Returns an error with the same fields as one of node:fs. */
+function readError(file: string | number, message: string): Error {
   return Object.assign(new Error(message), { syscall: 'read', path: String(file) });
 }

@@ -2,7 +2,6 @@
 
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseObject } from '../../base/json-check.ts';
 
 /** This file lists the names in its folder that hold evidence, one a line. Nothing else is ever deleted. */
 const markName = '.clusterctl-evidence';
@@ -98,15 +97,6 @@ export function evidenceNames(folder: string): readonly string[] {
 function evidenceIn(folder: string, present: ReadonlySet<string>): readonly string[] {
   const read = (name: string) => (present.has(name) ? readFileSync(join(folder, name), 'utf8') : '');
   if (present.has(markName)) return read(markName).split('\n');
-  // Earlier versions left no mark. Their result tells what else they have written.
-  const outcome = outcomeOf(read('result.json'));
-  if (outcome !== null) return outcome === 'passed' ? usual : all;
   // The results of several scenarios may be in a folder that has no other evidence.
   return read('junit.xml').includes('<testsuite id="0" package="chaos" ') ? ['junit.xml'] : [];
-}
-
-/** Returns the outcome in a `result.json`, or null if it is not one of ours. */
-function outcomeOf(text: string): unknown {
-  const { version, outcome = null, steps, checks } = parseObject(text) ?? {};
-  return version === 1 && Array.isArray(steps) && Array.isArray(checks) ? outcome : null;
 }

@@ -10,7 +10,7 @@
 import * as z from 'zod';
 import { refusalReasons } from '../../etcd/admin-protocol.ts';
 import { type RunEvent, readOnlyObstacles } from '../../supervisor/observe/model.ts';
-import { upgradeFault } from '../../supervisor/observe/upgrade.ts';
+import { upgradeFault } from './upgrade.ts';
 
 export const recordingVersion = 1;
 

@@ -15,9 +15,9 @@ import {
   type ServiceFacts,
 } from '../../supervisor/observe/model.ts';
 import { faultsAfter } from '../../supervisor/observe/run-events.ts';
-import { exitIn } from '../../supervisor/observe/upgrade.ts';
 import type { MemberRecord, MessageRecord, ProcessRecord, RecordingRecord } from './format.ts';
 import type { RecordedRun } from './read.ts';
+import { exitIn } from './upgrade.ts';
 
 /** What is known of processes and links after some of the records. */
 interface Frame {

@@ -41,9 +41,7 @@ export function qualified<T extends ScenarioResult>(result: T, items: readonly Q
   if (qualifiers.length === 0) return result;
 
   const preventing = result.outcome === 'passed' ? qualifiers.filter((item) => preventsPass(item, policy)) : [];
-  const warnings = qualifiers
-    .filter(({ level, code }) => level === 'warning' || rowOf(code).isInWarnings)
-    .map(({ place, text }) => atPlace(place, text));
+  const warnings = qualifiers.filter(({ level }) => level === 'warning').map(({ place, text }) => atPlace(place, text));
   return {
     ...result,
     outcome: preventing.length > 0 ? 'inconclusive' : result.outcome,

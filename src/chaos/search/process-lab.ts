@@ -19,6 +19,7 @@ import { isQualifier, noticeText } from '../../base/notice.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
 import { endedText, endsTest, type Qualifier } from '../../base/qualifier.ts';
 import type { Redactor } from '../../base/redactor.ts';
+import { version } from '../../base/system/version.ts';
 import { tryOr } from '../../base/try-or.ts';
 import type { DumpHandover } from '../../run/private-servers/dumps.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
@@ -62,7 +63,7 @@ export interface LabOptions {
   readonly warn: (line: string) => void;
 }
 
-const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`;
+const program = `clusterctl ${version}`;
 const lateHarmMs = 5_000;
 
 /** One run, and where its evidence goes. */

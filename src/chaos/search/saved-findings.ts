@@ -72,9 +72,8 @@ export class SavedFindings {
    */
   async replay(failure: Failure, phase: Phase, run: Replay): Promise<void> {
     const { actions, setup } = this.#subject.scenario;
-    // Releases up to 0.10.0 have written the key of the phase also for a crash.
-    const lines = [causeLine(failure, phase), idLine(phase.shrinking.causesOf(failure.symptom, failure.trial)[0])];
-    for (const saved of this.#saved.filter((other) => lines.some((line) => hasComment(other, line)))) {
+    const line = causeLine(failure, phase);
+    for (const saved of this.#saved.filter((other) => hasComment(other, line))) {
       const script = {
         steps: saved.contents.steps?.slice(actions.length) ?? [],
         setup: saved.contents.setup?.slice(setup.length) ?? [],
@@ -106,12 +105,8 @@ export function checkLine({ check }: { readonly check: string }): string {
 }
 
 export function causeLine(failure: Failure, phase: Phase): string {
-  return idLine(causeKeysOf(failure, phase)[0]);
-}
-
-/** A checksum, because the key of a cause may quote the application's output. */
-function idLine(key: string): string {
-  return `Cause id: ${crc32(key).toString(16)}`;
+  // A checksum, because the key of a cause may quote the application's output.
+  return `Cause id: ${crc32(causeKeysOf(failure, phase)[0]).toString(16)}`;
 }
 
 function hasComment({ text }: Saved, line: string): boolean {

@@ -62,8 +62,7 @@ export async function attach(given: readonly string[], flags: OwnValues): Promis
     if (asking !== undefined) complain(`clusterctl attach ${asking.name} lets you type into ${asking.name}`);
   }
   process.once('SIGINT', () => process.exit(exitCode.ok));
-  // A supervisor of an older version does not report this field.
-  if (!status.history) return attachLive(target.value, names, flags);
+  if (status.history === null) return attachLive(target.value, names, flags);
   let over = false;
   void supervisorGone(address).then(() => {
     over = true;

@@ -27,11 +27,8 @@ export const command = defineCommand({
 
 /** Prints the completions. If anything goes wrong, there is nothing to complete and nothing to report. */
 async function complete(commands: CommandTable, words: readonly string[]): Promise<number> {
-  // Installed scripts of an earlier release begin with `--`. They expect whole words, and the name of the directive before them.
-  const isOldScript = words.length > 1 && words[0] === '--';
-  const typed = isOldScript ? words.slice(1) : words;
-  const current = typed.at(-1) ?? '';
-  const question = await whatIsWanted(commands, typed.slice(0, -1).map(withHome), current);
+  const current = words.at(-1) ?? '';
+  const question = await whatIsWanted(commands, words.slice(0, -1).map(withHome), current);
   if (question === null) return exitCode.failed;
   const flags = valuesOf(targetFlags, question.given);
   try {
@@ -43,7 +40,6 @@ async function complete(commands: CommandTable, words: readonly string[]): Promi
   const processes = async () => (await runningStatus(flags))?.processes.map((one) => one.name) ?? entryNames(flags);
   const faults = async () => (await runningStatus(flags))?.faults.map((one) => one.id) ?? [];
   const { directive, lines } = await answer(question.wanted, current, { entries, processes, faults });
-  if (isOldScript) return print(`${[directive, ...lines].join('\n')}\n`);
   const [flag = ''] = /^-[^=]*=/.exec(current) ?? [];
   return print(completionsText({ directive, lines: lines.map((line) => line.slice(flag.length)) }));
 }
@@ -69,6 +65,6 @@ function entryNames(flags: TargetValues): readonly string[] {
 /** Returns null if no supervisor answers in time. */
 async function runningStatus(flags: TargetValues): Promise<RunStatus | null> {
   const timeout = new Promise<null>((resolve) => setTimeout(() => resolve(null), timeoutMs).unref());
-  const found = await Promise.race([findSupervisor(flags), timeout]);
+  const found = await Promise.race([findSupervisor(flags, 'any'), timeout]);
   return found?.ok === true ? found.value.status : null;
 }

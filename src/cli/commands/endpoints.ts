@@ -18,7 +18,7 @@ export const command = defineCommand({
   ignores: (_, flags) => (wantsJson(flags) ? { form: 'endpoints --json', flags: ['shell'] } : null),
   async run({ flags }) {
     // Later commands write to the exported endpoints, so those must not be another project's.
-    const target = await (flags.shell ? findSupervisor(flags) : findSupervisorToShow(flags));
+    const target = await (flags.shell ? findSupervisor(flags, 'any') : findSupervisorToShow(flags, 'any'));
     if (!target.ok) return failed(target.error);
     const { pid, processes } = target.value.status;
     const isAnyDown = processes.some(({ clientUrl, ready }) => clientUrl !== null && !ready);

@@ -15,7 +15,8 @@ import { effective, effectiveTemplates, type Variable } from '../../supervisor/e
 import { textOf } from '../../supervisor/env-file/template.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand } from '../command.ts';
-import { findRunHere, nearby } from '../control-target.ts';
+import { failed } from '../complain.ts';
+import { findRunHere, nearby, ofThisRelease, versionMismatch } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { switchFlag, unlisted } from '../flags.ts';
 import { printResult } from '../output.ts';
@@ -39,6 +40,7 @@ export const command = defineCommand({
   },
   async run({ flags, settings }) {
     const active = flags.explain ? await findRunHere(flags) : null;
+    if (active !== null && !ofThisRelease(active).ok) return failed(versionMismatch(active));
     const { options: run, inherited } = await followRun(active, runOptions(flags));
     const declared = await withDeclaredFiles(run, 'read', warn);
     const read = readEnvFiles(declared, warn, { environment: inherited });

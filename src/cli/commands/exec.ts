@@ -27,7 +27,7 @@ import { shellWords } from '../../supervisor/process/direct-command.ts';
 import { movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
-import { findRunHere } from '../control-target.ts';
+import { findRunHere, ofThisRelease, versionMismatch } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { described, type Values } from '../flags.ts';
 import { followRun } from '../run-environment.ts';
@@ -70,6 +70,7 @@ export async function exec(
   if (program === undefined) return misused('exec needs a command, as in clusterctl exec npm run migrate');
   const here = process.cwd();
   const run = await findRunHere(flags);
+  if (run !== null && !ofThisRelease(run).ok) return failed(versionMismatch(run));
   const given = runOptions(flags);
   const { options, inherited, ofRun } = await followRun(run, given);
   const wanted = await withDeclaredFiles(options);

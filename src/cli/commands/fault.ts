@@ -61,7 +61,7 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   if (bareShare !== null) warn(bareShare);
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
-  const asked = askTarget(target.value, { command: 'fault', fault: parsed.value, words });
+  const asked = askTarget(target.value, { command: 'fault', fault: parsed.value });
   const interruptedCode = parsed.value.type === 'elect' ? await healOnSignal(target.value, asked) : null;
   if (interruptedCode !== null) return interruptedCode;
   const reply = await asked;
@@ -75,9 +75,7 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
 }
 
 /** A test gets the warnings among the notes for its list. `--json` has printed all notes already. */
-async function showNotes({ note, qualifiers }: FaultReply, isJson: boolean): Promise<void> {
-  // A supervisor of 0.10.0 or earlier sends no qualifiers.
-  if (qualifiers === undefined && note !== undefined && !isJson) complain(note);
+async function showNotes({ qualifiers }: FaultReply, isJson: boolean): Promise<void> {
   for (const item of qualifiers ?? []) {
     if (item.level === 'warning' && process.env[runVariable]) await warnTest(item);
     else if (!isJson) complain(item.text);
@@ -91,7 +89,7 @@ async function healOnSignal(target: ControlTarget, asked: Promise<unknown>): Pro
   let isPending = true;
   await Promise.race([asked.then(() => (isPending = false)), once(ended.signal, 'abort')]);
   if (!isPending) return null;
-  const ask = (fault: FaultCommand) => askTarget(target, { command: 'fault', fault, words: [fault.type] });
+  const ask = (fault: FaultCommand) => askTarget(target, { command: 'fault', fault });
   // The election may not have begun yet.
   while (isPending) {
     const listed = await ask({ type: 'list' });

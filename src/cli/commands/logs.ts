@@ -137,7 +137,7 @@ async function folderHere(flags: OwnValues): Promise<Result<HistoryFolder, strin
     })
     .sort((a, b) => lastWriteMs(b.folder) - lastWriteMs(a.folder));
   if (last !== undefined) return ok({ ...last, run: null });
-  const target = await findSupervisorToShow(flags);
+  const target = await findSupervisorToShow(flags, 'any');
   return target.ok
     ? folderOf(target.value)
     : err('no log history here: name the Procfile that was started with --procfile');
@@ -145,7 +145,7 @@ async function folderHere(flags: OwnValues): Promise<Result<HistoryFolder, strin
 
 /** Returns the history folder of a running supervisor. Control ports are on loopback, so the folder is local. */
 async function folderOfRun(flags: OwnValues): Promise<Result<HistoryFolder, string>> {
-  const target = await findSupervisorToShow(flags);
+  const target = await findSupervisorToShow(flags, 'any');
   return target.ok ? folderOf(target.value) : target;
 }
 

@@ -73,7 +73,7 @@ async function remote(word: string, names: readonly string[], flags: OwnValues):
   // `list` is the only word without a request of its own. `list` prints part of a status.
   const command = controlCommands.find((one) => one === word) ?? 'status';
   if (command !== 'status') return changeRun({ command, names }, flags);
-  const target = await findSupervisorToShow(flags);
+  const target = await findSupervisorToShow(flags, 'any');
   if (!target.ok) return failed(target.error);
   const { status } = target.value;
   if (word === 'status')

@@ -52,9 +52,8 @@ export const command = defineCommand({
 async function showProcesses(flags: OwnValues): Promise<number> {
   const problem = remoteFlagProblem(flags, {});
   if (problem !== null) return misused(problem);
-  const target = await findSupervisorToShow(flags);
+  const target = await findSupervisorToShow(flags, 'any');
   if (!target.ok) return failed(target.error);
-  // An older supervisor does not know this request.
   const reply = await askSupervisor(target.value.address, { command: 'ports' });
   const { status } = reply?.ok === true ? reply : target.value;
   warnOfLostFolder(status);
@@ -64,7 +63,7 @@ async function showProcesses(flags: OwnValues): Promise<number> {
 }
 
 async function showCluster(flags: OwnValues): Promise<number> {
-  const run = await observedCluster(flags, () => sleep(watchedMs));
+  const run = await observedCluster(flags, () => sleep(watchedMs), 'any');
   if (!run.ok) return run.error;
   const { status, observation } = run.value;
   warnOfLostFolder(status);

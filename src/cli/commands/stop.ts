@@ -19,7 +19,7 @@ export const command = defineCommand({
   flags: { ...targetFlags, ...outputFlags },
   async run({ words, flags }) {
     if (words.length > 0) return changeRun({ command: 'stop', names: words, keepRun: true }, flags);
-    const target = await findSupervisor(flags);
+    const target = await findSupervisor(flags, 'any');
     if (!target.ok) return failed(target.error);
     const { pid, source } = target.value.status;
     const reply = await askSupervisor(target.value.address, { command: 'stop-all', names: [] });

@@ -31,6 +31,7 @@ import {
   isCalled,
   mayRun,
   notResponding,
+  ofThisRelease,
   processNames,
 } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
@@ -117,19 +118,21 @@ async function wait(names: readonly string[], flags: OwnValues): Promise<number>
   return waited.ok ? exitCode.failed : exitCode.timedOut;
 }
 
-/** Lets a test judge the wait, which began with this process. A supervisor of 0.9.0 or earlier refuses the request. */
+/** Lets a test judge the wait, which began with this process. */
 async function reportSuccess(state: WaitState, { address, scope }: Goal): Promise<void> {
   if (address !== null)
     await askSupervisor(address, { command: 'waited', waitedMs: performance.now(), state, ...scope });
 }
 
 async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): Promise<Missing> {
-  const target = await findSupervisor(flags);
+  const target = await findSupervisor(flags, 'any');
   if (!target.ok) {
     if (flags.for !== 'exit') return { type: 'later', reason: target.error };
     const mayBeAlive = goal.isConnected || (await mayRun(flags));
     return mayBeAlive ? { type: 'later', reason: notResponding } : null;
   }
+  const own = ofThisRelease(target.value);
+  if (!own.ok) return { type: 'never', reason: own.error };
   const { status, address } = target.value;
   goal.source ??= status.source;
   goal.address = address;

@@ -8,6 +8,7 @@ import { serveStdio } from '@modelcontextprotocol/server/stdio';
 import { argumentsOfSelf } from '../../base/own-files.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { lastChars } from '../../base/shortened.ts';
+import { version } from '../../base/system/version.ts';
 import { complain } from '../complain.ts';
 import { tools } from './tools.ts';
 
@@ -31,7 +32,6 @@ export function serve(options: McpOptions): void {
 }
 
 function createServer({ isReadOnly, target }: McpOptions): McpServer {
-  const version = process.env['CLUSTERCTL_VERSION'] ?? '';
   const server = new McpServer({ name: 'clusterctl', version }, { instructions });
   for (const [name, { description, input, changes, words }] of Object.entries(tools)) {
     const readOnlyHint = changes === 'nothing';

@@ -14,9 +14,9 @@ const parentPollMs = 100;
 export async function serveSession(): Promise<number> {
   const warnings: string[] = [];
   const qualifiers: Qualifier[] = [];
-  const session = new Session((item, isReleased) => {
+  const session = new Session((item) => {
     qualifiers.push(item);
-    if (isReleased) warnings.push(atPlace(item.place, item.text));
+    if (item.level === 'warning' && !item.isAccepted) warnings.push(atPlace(item.place, item.text));
   });
   // Requests that a script has piped in still get their answers. A test that was killed while it waited needs no
   // answer.

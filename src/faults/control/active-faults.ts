@@ -1,7 +1,6 @@
 /** The active faults of a run. Reports their changes as events and log lines; other files decide on the changes. */
 import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Aftermath, FaultFacts } from '../../supervisor/observe/model.ts';
-import { effectiveAt } from '../../supervisor/observe/upgrade.ts';
 import { composeLinks } from '../links/compose.ts';
 import type { FaultKind } from '../model/kind.ts';
 import { without } from '../model/link-resolver.ts';
@@ -116,7 +115,7 @@ export class ActiveFaults {
       ...(kind.staysInEffect && { staysInEffect: true }),
       ...(flapMs !== undefined && { isFlapping: true }),
       injectedMs,
-      ...effectiveAt(null),
+      effectiveMs: null,
       healsMs: forMs === undefined ? null : injectedMs + forMs,
     };
     const process = findProcess(plan.process, this.#options);
@@ -164,7 +163,7 @@ export class ActiveFaults {
   markEffective(active: ActiveFault): void {
     const { id, injectedMs } = active.facts;
     const atMs = Math.max(this.#options.now(), injectedMs);
-    active.facts = { ...active.facts, ...effectiveAt(atMs) };
+    active.facts = { ...active.facts, effectiveMs: atMs };
     this.#options.onEvent({ type: 'fault-effective', atMs, id, afterMs: atMs - injectedMs });
   }
 

@@ -4,7 +4,7 @@
  * cut holds even while one end is restarting.
  */
 
-import { renameSync, writeFileSync } from 'node:fs';
+import { replaceFile } from '../../base/files/replace-file.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import {
@@ -282,8 +282,7 @@ function push<V>(map: Map<string, V[]>, key: string, value: V): void {
 function writeOrders(path: string, orders: AdminCommands): Outcome {
   const file = path + adminOrdersSuffix;
   try {
-    writeFileSync(`${file}.new`, JSON.stringify(orders), { mode: 0o600 });
-    renameSync(`${file}.new`, file);
+    replaceFile(file, JSON.stringify(orders), 0o600);
     return success;
   } catch (error) {
     return err(`cannot write its fault rules: ${messageOf(error)}`);

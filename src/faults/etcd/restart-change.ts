@@ -12,7 +12,7 @@ import { flagValue, flagWords } from '../model/words.ts';
 export interface RestartChange {
   /** Absent if the members stay what they are. */
   readonly etcdVersion?: ReleaseName | undefined;
-  /** Each is `KEY=VALUE`, and holds for all later starts. Absent if there is none, because earlier releases refuse the field. */
+  /** Each is `KEY=VALUE`, and holds for all later starts. Absent if there is none. */
   readonly env?: readonly string[] | undefined;
 }
 

@@ -14,7 +14,7 @@ interface MoveCommand {
   readonly type: 'move-leader';
   /** If null, any other voter takes over. */
   readonly to: Target | null;
-  /** The member that gets a single request. Absent by default, because earlier releases refuse the field. */
+  /** The member that gets a single request. Absent by default. */
   readonly ask?: Target | undefined;
 }
 

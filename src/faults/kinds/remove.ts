@@ -35,7 +35,7 @@ import {
 
 interface RemoveCommand extends CommandOn<'remove'> {
   readonly isForced: boolean;
-  /** The member that gets a single request. Absent by default, because earlier releases refuse the field. */
+  /** The member that gets a single request. Absent by default. */
   readonly ask?: Target | undefined;
 }
 

@@ -32,7 +32,7 @@ import {
 interface ReplaceCommand extends CommandOn<'replace'> {
   readonly isLearnerFirst: boolean;
   readonly isForced: boolean;
-  /** The new member has other ports for clients and peers. Absent if not, because earlier releases refuse the field. */
+  /** The new member has other ports for clients and peers. Absent if not. */
   readonly hasNewAddress?: boolean | undefined;
   /** How long the new member stays a learner after it has joined. Absent if that happens at once. */
   readonly learnerMs?: number | undefined;

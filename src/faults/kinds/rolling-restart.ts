@@ -5,7 +5,7 @@ import { defineRestartFault, type RestartChange, restartFields } from '../etcd/r
 
 interface RollingRestartCommand extends RestartChange {
   readonly type: 'rolling-restart';
-  /** A cluster or an entry. Absent for the main cluster, because earlier releases refuse the field. */
+  /** A cluster or an entry. Absent for the main cluster. */
   readonly group?: string | undefined;
 }
 

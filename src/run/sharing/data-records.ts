@@ -3,9 +3,10 @@
  * file of its own, so writers need no lock. docs/spec/isolation.md has the format.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { replaceFile } from '../../base/files/replace-file.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { stateHomeOf } from '../../supervisor/control/origin.ts';
 import { controlFolder, procfileIdentity, realPath } from '../../supervisor/control/path.ts';
@@ -151,9 +152,7 @@ function writeRecord(path: string, fields: object): void {
   if (file === null || readIfThere(file) === text) return;
 
   makeFolder(dirname(file), 0o700);
-  const unfinished = `${file}.${process.pid}`;
-  writeFileSync(unfinished, text, { mode: 0o600 });
-  renameSync(unfinished, file);
+  replaceFile(file, text, 0o600);
 }
 
 /** Returns null if the user has no home. */

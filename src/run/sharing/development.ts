@@ -1,16 +1,13 @@
 /** Finds the runs of `clusterctl start` that this user has, and asks what those runs use. Without such a run, this only reads folders. */
-import { existsSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { system } from '../../base/system/system.ts';
 import { askSupervisor, mayListen } from '../../supervisor/control/client.ts';
 import { awaitRenewals } from '../../supervisor/control/living-runs.ts';
 import { type Origin, readOrigins } from '../../supervisor/control/origin.ts';
-import { procfileIdentity, realPath, searchedFolders, socketPath, sourceText } from '../../supervisor/control/path.ts';
+import { procfileIdentity, realPath, sourceText } from '../../supervisor/control/path.ts';
 import type { FolderMove, Holdings } from '../../supervisor/control/protocol.ts';
 import { isAlive } from '../../supervisor/process/alive.ts';
 import { namesIn } from '../../supervisor/small-files.ts';
-import { procfilesIn } from '../read-procfile.ts';
 
 /** How long a `start` may take to respond. The run lists containers or sockets first. */
 const responseTimeoutMs = 20_000;
@@ -22,8 +19,8 @@ export interface DevelopmentRun {
   readonly hasProcfile: boolean;
   /** Whether the run uses that Procfile, or was started from the test's folder. */
   readonly isOfProject: boolean;
-  /** `silent`: the run is suspended, or does not respond. `outdated`: the run's release does not know the request. */
-  readonly holdings: readonly Holdings[] | 'silent' | 'outdated';
+  /** `silent`: the run is suspended, does not respond, or does not know the request. */
+  readonly holdings: readonly Holdings[] | 'silent';
   /** Present if the run's folder has moved. The engine still reports the old paths of the run's mounts. */
   readonly moved?: FolderMove;
   /** The processes that a fault has hit. Their containers come back at the heal. */
@@ -34,29 +31,11 @@ export interface DevelopmentRun {
 export async function askDevelopment(procfile: string | null): Promise<readonly DevelopmentRun[]> {
   const hidden = await awaitRenewals();
   const noted = readOrigins().filter(({ pid }) => isAlive(pid) && !hidden.some((run) => run.pid === pid));
-  const origins = [...noted, ...(await unnotedRuns(procfile, [...noted, ...hidden]))];
-  const asked = await Promise.all(origins.map((origin) => ask(origin, procfile)));
+  const asked = await Promise.all(noted.map((origin) => ask(origin, procfile)));
   return [
     ...asked.flat(),
     ...hidden.map((origin) => ({ ...relationOf(origin, procfile), holdings: 'silent' as const })),
   ];
-}
-
-/** Releases up to 0.10.0 do not renew a note that a cleaner has deleted. Resolves to such runs of the project's Procfiles. */
-async function unnotedRuns(procfile: string | null, known: readonly Origin[]): Promise<readonly Origin[]> {
-  const files = procfile === null ? procfilesIn('.') : [procfile, ...procfilesIn(dirname(procfile))];
-  const sources = [...new Set([...files.map(realPath), ...files.map(procfileIdentity)])].map(
-    (file) => ({ type: 'procfile', file }) as const,
-  );
-  const runs = searchedFolders().flatMap((folder) =>
-    sources.map(async (source): Promise<readonly Origin[]> => {
-      const socket = socketPath(folder, source);
-      if (known.some((origin) => origin.socket === socket) || !existsSync(socket)) return [];
-      const reply = await askSupervisor(socket, { command: 'status', names: [] });
-      return reply?.ok ? [{ source, socket, pid: reply.status.pid, folders: ['.'] }] : [];
-    }),
-  );
-  return (await Promise.all(runs)).flat();
 }
 
 async function ask(origin: Origin, procfile: string | null): Promise<readonly DevelopmentRun[]> {
@@ -66,8 +45,7 @@ async function ask(origin: Origin, procfile: string | null): Promise<readonly De
   const isSuspended = system.status(pid)?.isSuspended === true;
   const reply = isSuspended ? null : await askSupervisor(socket, { command: 'holdings' }, responseTimeoutMs);
   if (reply === null && !(await mayListen(socket))) return []; // the run has ended meanwhile
-  const isOutdated = reply?.ok === false && reply.code === 'unknown-command';
-  const holdings = (reply?.ok ? reply.holdings : undefined) ?? (isOutdated ? 'outdated' : 'silent');
+  const holdings = (reply?.ok ? reply.holdings : undefined) ?? 'silent';
   const moved = reply?.ok ? reply.status?.moved : undefined;
   const faulted = reply?.ok ? (reply.status?.faults ?? []).flatMap(({ targets }) => targets) : [];
   return [{ ...relationOf(origin, procfile), holdings, faulted, ...(moved && { moved }) }];
@@ -127,9 +105,7 @@ export function holderOf(
 
 /** Returns why a `start` of the test's project cannot tell what that run uses, with the remedy. Null if all runs can. */
 export function unknownHoldingsText(runs: readonly DevelopmentRun[]): string | null {
-  const run = runs.find(({ isOfProject, holdings }) => isOfProject && typeof holdings === 'string');
+  const run = runs.find(({ isOfProject, holdings }) => isOfProject && holdings === 'silent');
   if (run === undefined) return null;
-  return run.holdings === 'outdated'
-    ? `clusterctl start (process ${run.pid}) is an earlier release, which cannot tell what it uses: stop it, or start it again`
-    : `clusterctl start (process ${run.pid}) does not respond, so it cannot tell what it uses: resume it, or stop it`;
+  return `clusterctl start (process ${run.pid}) does not respond, so it cannot tell what it uses: resume it, or stop it`;
 }

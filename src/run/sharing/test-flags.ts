@@ -10,10 +10,9 @@ import { procfileOf, type RunOptions } from '../options.ts';
 /** Returns the variable that describes a test to its commands. The pid tells apart two tests with equal flags. */
 export function testFlagsEnv(options: RunOptions): Readonly<Record<string, string>> {
   const hasProcfile = options.members === null && (options.remote === null || options.procfile !== null);
-  const procfile = hasProcfile ? realPath(procfileOf(options)) : null;
   const identity = hasProcfile ? procfileIdentity(procfileOf(options)) : null;
   const members = options.members ?? options.procfileCluster?.members ?? null;
-  return { [testFlagsVariable]: JSON.stringify({ pid: process.pid, procfile, identity, members }) };
+  return { [testFlagsVariable]: JSON.stringify({ pid: process.pid, identity, members }) };
 }
 
 /**
@@ -26,10 +25,7 @@ export function repeatsTestFlags(command: RunOptions, named: Source, stateDir: s
   if (test === null || command.number !== null) return false;
   if (command.stateDir !== null && realPath(command.stateDir) !== realPath(stateDir)) return false;
 
-  // Releases up to 0.10.0 write and read only `procfile`, the real path.
-  const file = procfileOf(command);
-  const hasProcfile =
-    'identity' in test ? procfileIdentity(file) === test['identity'] : realPath(file) === test['procfile'];
+  const hasProcfile = procfileIdentity(procfileOf(command)) === test['identity'];
   const isRepeated = command.members === null ? hasProcfile : command.members === test['members'];
   const isStartedByScript = testOf(named) === description;
   return isRepeated && !isStartedByScript;

@@ -5,11 +5,9 @@ import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { tryOr } from '../../base/try-or.ts';
 import type { RunEvent } from '../observe/model.ts';
-import { upgradeEvent, upgradeFault, upgradeObservation } from '../observe/upgrade.ts';
 import { newNonce, nonceOf, ProvenLines } from './proof.ts';
 import type {
   AnyRequest,
-  ControlFailure,
   ControlReply,
   EventLine,
   TerminalInput,
@@ -27,8 +25,7 @@ const closeTimeoutMs = 500;
 const lineLengthMax = 64 * 1024 * 1024;
 
 /** The error for an answer from a port whose sender does not know the token. */
-const unproven =
-  'the token is wrong or missing, or another program listens there (a supervisor of an older clusterctl has to be started again)';
+const unproven = 'the token is wrong or missing, or another program listens there';
 
 /** A path is a socket that only this user can reach. Over TCP both sides prove that they know the token, which is never sent. */
 export type ControlAddress = string | { readonly host: string; readonly port: number; readonly token: string };
@@ -49,25 +46,8 @@ export function askSupervisor(
       socket.end();
     });
     socket.setTimeout(timeoutMs, () => socket.destroy());
-    socket.on('close', () => resolve(reply && (reply.ok ? upgraded(reply) : withErrorCode(reply))));
+    socket.on('close', () => resolve(reply));
   });
-}
-
-/** Adds the code to a failure from a supervisor before 0.3.0, which sends only the text. */
-export function withErrorCode(failure: ControlFailure): ControlFailure {
-  if (/^unknown command /.test(failure.error)) return { code: 'unknown-command', ...failure };
-  return /^unknown proc: /.test(failure.error) ? { code: 'unknown-process', ...failure } : failure;
-}
-
-/** Completes the reply of a supervisor of an earlier release. */
-function upgraded(reply: Extract<ControlReply, { readonly ok: true }>): ControlReply {
-  const { status, observation, fault } = reply;
-  return {
-    ...reply,
-    ...(status?.faults && { status: { ...status, faults: status.faults.map(upgradeFault) } }),
-    ...(observation && { observation: upgradeObservation(observation) }),
-    ...(fault && { fault: { ...fault, faults: fault.faults.map(upgradeFault) } }),
-  };
 }
 
 /**
@@ -84,7 +64,7 @@ export function followSupervisor(
     const { socket } = converse(address, { command: 'events', sinceMs }, (line) => {
       const heard = parseLine<ControlReply | EventLine>(line);
       if (heard === null) return;
-      if ('event' in heard) onMessage(upgradeEvent(heard.event));
+      if ('event' in heard) onMessage(heard.event);
       else outcome = heard.ok ? ok(undefined) : err(heard.error);
     });
     socket.on('close', () => resolve(outcome));

@@ -4,7 +4,7 @@ import { applyDelta } from '../observe/delta.ts';
 import type { Observation } from '../observe/model.ts';
 import type { ScreenListener, ScreenSnapshot, TerminalSize } from '../process/leader.ts';
 import type { Terminals } from '../process/terminals.ts';
-import { type ControlAddress, converse, parseLine, withErrorCode } from './client.ts';
+import { type ControlAddress, converse, parseLine } from './client.ts';
 import {
   type ControlFailure,
   type ControlReply,
@@ -49,7 +49,7 @@ export function connectDashboard(
       else if ('ended' in message) hasEnded = true;
       else if ('dashboard' in message) setup = message.dashboard;
       else if ('error' in message) {
-        resolve(withErrorCode(message));
+        resolve(message);
         close();
       }
     });

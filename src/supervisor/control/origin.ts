@@ -2,21 +2,10 @@
  * Remembers from which folder a run was started, in a note beside its socket, so that commands there find the run whatever its source is. The note
  * outlives the run, as the run's log history does.
  */
-import { existsSync, symlinkSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { dirname } from 'node:path';
 import { type JsonObject, parseObject } from '../../base/json-check.ts';
-import { isAlive } from '../process/alive.ts';
 import { keepFile, readIfThere, removeIfThere } from '../small-files.ts';
-import {
-  filesIn,
-  formerSource,
-  publishControlFolder,
-  type Source,
-  searchedFolders,
-  socketPath,
-  sourceText,
-  withPath,
-} from './path.ts';
+import { filesIn, publishControlFolder, type Source, searchedFolders, socketPath } from './path.ts';
 
 /** A run that was started from a folder. The run may have ended, and another process may run the same source since. */
 export interface Origin {
@@ -33,31 +22,14 @@ const extension = '.from';
 
 /** Notes that this process runs the source, and was started from these folders. Call this regularly. Throws the error of the system. */
 export function noteOrigin({ source, folders, socket }: Omit<Origin, 'pid'>): void {
-  const alias = formerSource(source) === null ? null : aliasOf(source);
   const note = {
-    ...(alias === null ? source : { ...alias, link: sourceText(source) }),
+    ...source,
     pid: process.pid,
     folders,
     stateHome: process.env['XDG_STATE_HOME'],
     test: process.env[testFlagsVariable],
   };
   if (keepFile(noteBeside(socket), JSON.stringify(note), 0o600)) publishControlFolder(dirname(socket));
-  const link = alias && socketPath(dirname(socket), alias);
-  if (link !== null && !existsSync(link)) symlinkSync(basename(socket), link);
-}
-
-/**
- * Releases up to 0.10.0 compute the socket from the `file` of a note, and follow every link. Their tests would miss
- * the run of a linked Procfile, and could stop that run. So the run's note names a file that does not exist, and the socket of
- * that file is a link to the real socket.
- */
-function aliasOf(source: Source): Source {
-  return withPath(source, (path) => `${path} (link)`);
-}
-
-/** Call this when the run leaves its socket. */
-export function removeAlias({ source, socket }: Pick<Origin, 'source' | 'socket'>): void {
-  if (source.type === 'procfile') removeIfThere(socketPath(dirname(socket), aliasOf(source)));
 }
 
 export function removeOrigin(socket: string): void {
@@ -79,36 +51,16 @@ export function parseOrigin(note: JsonObject): Origin | null {
   const { type, link, file, stateDir, number, pid, folders, socket } = note;
   if (!Array.isArray(folders) || typeof pid !== 'number' || typeof socket !== 'string') return null;
   const run = { pid, socket, folders: folders.filter((folder) => typeof folder === 'string') };
+  // In the notes of 0.11.0, `link` has the path of a linked Procfile.
   const procfile = link ?? file;
   if (type === 'procfile' && typeof procfile === 'string') return { source: { type, file: procfile }, ...run };
   if (type === 'cluster' && typeof stateDir === 'string') return { source: { type, stateDir }, ...run };
   return type === 'number' && typeof number === 'number' ? { source: { type, number }, ...run } : null;
 }
 
-/**
- * Returns the paths at which the supervisor of a source may listen. A release up to 0.10.0 runs a linked Procfile at
- * the socket of the link's target, so the note there tells whose run that is.
- */
+/** Returns the paths at which the supervisor of a source may listen. */
 export function socketsOf(source: Source): string[] {
-  const former = formerSource(source);
-  return searchedFolders().flatMap((folder) => {
-    const own = socketPath(folder, source);
-    const ofFormer = former && originAt(socketPath(folder, former));
-    return [
-      ...(foreignRunAt(own, source) === null ? [own] : []),
-      ...(ofFormer !== null && isOf(ofFormer, source) ? [ofFormer.socket] : []),
-    ];
-  });
-}
-
-/** Returns the living run of another checkout that has the socket of this source, or null. See `socketsOf`. */
-export function foreignRunAt(socket: string, source: Source): Origin | null {
-  const origin = source.type === 'procfile' ? originAt(socket) : null;
-  return origin !== null && !isOf(origin, source) && isAlive(origin.pid) ? origin : null;
-}
-
-function isOf(origin: Origin, source: Source): boolean {
-  return sourceText(origin.source) === sourceText(source);
+  return searchedFolders().map((folder) => socketPath(folder, source));
 }
 
 /** Returns the XDG_STATE_HOME of the source's last run, if that run had the variable. The run's log history is there. */

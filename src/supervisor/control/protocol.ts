@@ -97,8 +97,8 @@ export interface RunEnvironment {
   /** In the order in which `envRules` read the files. */
   readonly envFiles: readonly string[] | null;
   readonly envRules: EnvRules;
-  /** What `--env` and `--env-rules` have said, or null where the settings decide. Absent in 0.10.0 and earlier. */
-  readonly envFlags?: { readonly files: EnvFileLists | null; readonly rules: EnvRules | null };
+  /** What `--env` and `--env-rules` have said, or null where the settings decide. */
+  readonly envFlags: { readonly files: EnvFileLists | null; readonly rules: EnvRules | null };
   readonly stateDir: string;
   /** The bytes of the files that are pipes, in base64, by their paths. Absent if there are none. */
   readonly pipes?: Readonly<Record<string, string>>;
@@ -123,8 +123,8 @@ export interface Holdings {
 
 /** Injects, heals or lists faults. */
 export type FaultRequest =
-  /** `fault` is a `FaultCommand`, validated by the request's handler. `words` is the fallback for supervisors without `fault`. */
-  | { readonly command: 'fault'; readonly fault: object; readonly words?: readonly string[] }
+  /** `fault` is a `FaultCommand`, validated by the request's handler. */
+  | { readonly command: 'fault'; readonly fault: object }
   /** The arguments of `clusterctl fault`. */
   | { readonly command: 'fault'; readonly fault?: never; readonly words: readonly string[] };
 
@@ -246,7 +246,7 @@ interface EmptyingRequest {
 export interface WaitedRequest {
   readonly command: 'waited';
   readonly waitedMs: number;
-  /** The value of `--for`. 0.10.0 reports only `new-leader`, and leaves this out. */
+  /** The value of `--for`. */
   readonly state: string;
   /** The etcd members that the command has named. */
   readonly members: readonly string[];
@@ -309,6 +309,8 @@ export interface ControlFailure {
 /** The status of a run, as in `status --json`. Fields are only ever added. A changed meaning raises `version`. */
 export interface RunStatus {
   readonly version: 1;
+  /** The version of clusterctl that runs the supervisor. Absent up to 0.11.0. */
+  readonly release?: string;
   readonly pid: number;
   /** The Procfile, or the state folder of a generated cluster. */
   readonly source: string;
@@ -426,7 +428,7 @@ export function parseRequest(line: string): ParsedRequest {
     case 'waited': {
       const waited = atLeast({
         waitedMs: timeout,
-        state: orElse(anyText, 'new-leader'),
+        state: anyText,
         members: orElse(anyListOf(anyText), []),
         clusters: orElse(anyListOf(anyText), null),
       })(value, command);

@@ -1,7 +1,8 @@
 /** The secret that the control over TCP asks for. Any user of this machine can reach a port, but only this one can read the file. */
 
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
-import { closeSync, fstatSync, openSync, renameSync, writeFileSync } from 'node:fs';
+import { closeSync, fstatSync, openSync } from 'node:fs';
+import { replaceFile } from '../../base/files/replace-file.ts';
 import { readBytes } from '../../base/files/text-file.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -13,10 +14,8 @@ const tokenBytes = 32;
 
 /** Writes a new token in place of the last run's, for this user alone. The error says what is wrong with the file. */
 export function renewToken(file: string): Result<string, string> {
-  const fresh = `${file}.${process.pid}.new`;
   try {
-    writeFileSync(fresh, newToken(), { mode: 0o600 });
-    renameSync(fresh, file);
+    replaceFile(file, newToken(), 0o600);
   } catch (error) {
     return err(`cannot write the token: ${messageOf(error)}`);
   }

@@ -1,6 +1,7 @@
 /** The file in which generated clusters are kept from one start to the next: the ports and names of their members. */
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFile } from '../../base/files/replace-file.ts';
 import { readBytes } from '../../base/files/text-file.ts';
 import { errnoCode } from '../../base/go/errno.ts';
 import {
@@ -119,11 +120,9 @@ function parseClusters(text: string): Result<Clusters, string> {
 
 function writeClusters(stateDir: string, clusters: Clusters, make: () => void): Result<void, string> {
   const file = join(stateDir, stateFile);
-  const fresh = `${file}.${process.pid}.new`;
   try {
     make();
-    writeFileSync(fresh, `${JSON.stringify(clusters, null, 2)}\n`);
-    renameSync(fresh, file);
+    replaceFile(file, `${JSON.stringify(clusters, null, 2)}\n`);
     return ok(undefined);
   } catch (error) {
     const advice = 'choose a folder that you can write to with --state-dir';

@@ -5,6 +5,7 @@
 import { closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { replaceFile } from '../../base/files/replace-file.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { namesIn, readIfThere, removeIfThere } from '../small-files.ts';
 import { type Addition, joiningEnv, type ListedMember } from './members.ts';
@@ -55,9 +56,7 @@ export function readFaultNote(dataDir: string): FaultNote | null {
 
 /** Writes the note, whole or not at all. Throws if it cannot. Must be called before what it describes is done. */
 export function writeFaultNote(dataDir: string, note: FaultNote): void {
-  const file = noteOf(dataDir);
-  writeFileSync(`${file}.new`, JSON.stringify(note));
-  renameSync(`${file}.new`, file);
+  replaceFile(noteOf(dataDir), JSON.stringify(note));
 }
 
 /** Forgets the note, and deletes what the fault had taken away. */

@@ -1,5 +1,6 @@
 /** Keeps the line that a stream has left unfinished in a file beside the history, which has whole lines only. The file has one record. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { replaceFile } from '../../base/files/replace-file.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { removeIfThere } from '../small-files.ts';
 import { historyFile } from './files.ts';
@@ -13,10 +14,7 @@ export function writeUnfinished(folder: string, name: string, record: HistoryRec
   const { timeMs, stream, block } = record;
   const file = fileOf(folder, name, stream);
   try {
-    writeFileSync(`${file}.new`, Buffer.concat([Buffer.from(headerText(timeMs, stream, block.length)), block]), {
-      mode: 0o600,
-    });
-    renameSync(`${file}.new`, file);
+    replaceFile(file, Buffer.concat([Buffer.from(headerText(timeMs, stream, block.length)), block]), 0o600);
   } catch {
     // The writer of the history reports a full disk or a missing folder.
   }

@@ -326,8 +326,6 @@ export interface FaultFacts {
   readonly injectedMs: number;
   /** When the effect of the fault was first observed. Null if no effect has been observed yet. */
   readonly effectiveMs: number | null;
-  /** The same moment under its name in 0.1.0. This field is only written, for other programs. */
-  readonly bitMs?: number | null;
   /** When the supervisor heals the fault. Null if the fault needs an explicit heal. */
   readonly healsMs: number | null;
   /** Present only once the fault is healed. */
@@ -427,7 +425,7 @@ export interface Observation {
   /** Why output does not reach the log history. Absent while the output is stored. */
   readonly historyError?: string | undefined;
   readonly faults: readonly FaultFacts[];
-  /** Absent in recordings, and if the supervisor is 0.8.0 or older. */
+  /** Absent in recordings. */
   readonly leaderBaselines?: readonly LeaderBaseline[] | undefined;
   /** The last `eventsMax` events of the run, oldest first. New events are appended, and `atMs` never decreases. */
   readonly events: readonly RunEvent[];

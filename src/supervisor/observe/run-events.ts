@@ -6,7 +6,6 @@ import { LeaderBaselines } from './leader-baselines.ts';
 import { type LeadershipInput, noLeadership, stepLeadership } from './leadership.ts';
 import { deposedBy } from './links.ts';
 import { type ClusterFacts, eventsMax, type FaultFacts, type RunEvent } from './model.ts';
-import { effectiveAt } from './upgrade.ts';
 
 export class RunEvents {
   readonly #onChanged: () => void;
@@ -113,7 +112,7 @@ export function faultsAfter(faults: readonly FaultFacts[], event: RunEvent): rea
       return [...faults, event.fault];
     case 'fault-effective':
       return faults.map((fault) =>
-        fault.id === event.id ? { ...fault, ...effectiveAt(fault.injectedMs + event.afterMs) } : fault,
+        fault.id === event.id ? { ...fault, effectiveMs: fault.injectedMs + event.afterMs } : fault,
       );
     case 'fault-healed':
       return faults.filter((fault) => fault.id !== event.id);

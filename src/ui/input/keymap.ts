@@ -134,7 +134,7 @@ function give(keys: Keys, given: Keys): void {
   for (const [binding, wanted] of given) keys.set(binding, wanted);
 }
 
-/** The log pane's keys shadow those of the screen. Its defaults k and J yield, because 0.3.0 left them to the screen. */
+/** The log pane's keys shadow those of the screen. Its defaults k and J yield to a key that the user has given to the screen. */
 function takesKey(taker: AnyBinding, owner: AnyBinding, key: string): boolean {
   const yields = (owner === 'log-up' && key === 'k' && taker !== 'up') || (owner === 'log-raw' && key === 'J');
   return shareScope(taker, owner) || (yields && taker in screenBindings);

@@ -1,5 +1,5 @@
 /** Which files in a folder a new run may replace. */
-import { mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -66,19 +66,10 @@ it.each([
   expect(left.filter((name) => name !== '.clusterctl-evidence').sort()).toEqual(expected);
 });
 
-it('knows evidence without a mark by its results', () => {
+it('knows the junit.xml of several scenarios without a mark, but no other file', () => {
   write('junit.xml', junitXml([result('passed')]));
   expect(takeFolder(folder)).toEqual([]);
   rmSync(join(folder, '.clusterctl-evidence'));
-  write('result.json', JSON.stringify(result('failed')));
-  mkdirSync(join(folder, 'data'));
-  expect(takeFolder(folder)).toEqual([]);
-  expect(visible()).toEqual([]);
-  rmSync(join(folder, '.clusterctl-evidence'));
-  write('result.json', JSON.stringify(result('passed')));
-  mkdirSync(join(folder, 'data'));
-  expect(takeFolder(folder)).toEqual(['data']);
-  rmdirSync(join(folder, 'data'));
   write('result.json', '{"version":1}');
   expect(takeFolder(folder)).toEqual(['result.json']);
 });

@@ -43,9 +43,9 @@ it('a failure stays one', () => {
   expect(qualified(resultWith('failed'), [noEffect], strict)).toMatchObject({ outcome: 'failed', checks: [] });
 });
 
-it('the field warnings keeps the released hints, and gets no new one', () => {
+it('the field warnings has the warnings, and no hint', () => {
   const items = [noEffect, qualifier('slow-start', 'slower'), qualifier('caveat', 'new')];
-  expect(qualified(resultWith('passed'), items, strict).warnings).toEqual(['s.yaml:3: nothing was hit', 'slower']);
+  expect(qualified(resultWith('passed'), items, strict).warnings).toEqual(['s.yaml:3: nothing was hit']);
 });
 
 it('reports show an accepted warning with its code', () => {

@@ -31,17 +31,17 @@ it('does not replay a saved finding whose fault has become impossible', async ()
   expect(run.mock.calls.map(([{ steps }]) => steps)).toEqual([[{ fault: 'restart app' }]]);
 });
 
-it('recognizes a crash by the cause id that 0.10.0 has written, unless the scenario now fails with another error', async () => {
+it('recognizes a crash by its cause id, unless the scenario now fails with another error', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const text = 'run: ./shop';
   const flags = { etcd: null, members: null, procfile: null, formation: null };
   const subject = { file: join(folder, 'shop.yaml'), text, scenario: scenarioOf(text), flags };
-  const comment = [causeLine(failure, phase)];
+  const crashWith = (error: string) => ({ ...failure, symptom: { ...failure.symptom, error } });
+  const comment = [causeLine(crashWith('bad magic'), phase)];
   const file = join(folder, 'old.yaml');
   writeFileSync(file, scenarioText(subject, { steps: [{ fault: 'restart app' }], seed: 1, cwd: '.', comment }));
 
-  const crashWith = (error: string) => ({ ...failure, symptom: { ...failure.symptom, error } });
   const ran = { ...failure.ran, symptoms: [crashWith('bad magic').symptom] };
   const saved = new SavedFindings(folder, subject);
   const crashes = [crashWith('bad magic'), crashWith('end of file')];

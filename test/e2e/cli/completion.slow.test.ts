@@ -111,16 +111,6 @@ describe('completion of what runs', () => {
     expect(asked.stdout.toString() + asked.stderr).toBe('');
   });
 
-  it.each([
-    [['start', '--color=al'], 'words\n--color=always\n'],
-    [['start', '-m', 'wo'], 'open\nwork=\n'],
-    [['-f', ''], 'files\n'],
-  ])('answers %j as the installed scripts of earlier releases expect it', async (words, text) => {
-    const asked = new Run(installation, { cwd, args: ['__complete', '--', ...words] });
-    await asked.ended;
-    expect(asked.stdout.toString()).toBe(text);
-  });
-
   it('names the shells that there are scripts for', async () => {
     const asked = new Run(installation, { cwd, args: ['completion', 'tcsh'] });
     expect((await asked.ended).code).toBe(2);

@@ -297,20 +297,29 @@ describe('the control socket', () => {
     expect(await fault({ fault: { type: 'heal', ids: 'all' } })).toMatchObject({ ok: true });
   });
 
-  it('breaks the processes of an earlier version, which knows faults only in words', async () => {
+  it('shows and stops the run of another release, and says to restart it for anything else', async () => {
     const folder = join(place.installation.folder, 'run', 'clusterctl');
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const earlier = createServer((socket) => {
+    const file = join(cwd, 'Procfile');
+    const status = { version: 1, release: '0.0.1', pid: 2 ** 22 - 1, source: file, faults: [], processes: [] };
+    const requests = new Set<string>();
+    const other = createServer((socket) => {
       socket.on('data', (line) => {
-        const { command, words } = JSON.parse(String(line));
-        const fault = command === 'fault' ? { text: `did ${words.join(' ')}`, faults: [] } : undefined;
-        socket.write(`${JSON.stringify({ ok: true, status: { version: 1, pid: 1 }, fault })}\n`);
+        requests.add(JSON.parse(String(line)).command);
+        socket.end(`${JSON.stringify({ ok: true, status })}\n`);
       });
     });
-    const file = join(cwd, 'Procfile');
-    await new Promise<void>((resolve) => earlier.listen(socketPath(folder, { type: 'procfile', file }), resolve));
-    expect(await command(['fault', 'pause', 'web', '--for', '5s'])).toEqual(['did pause web --for 5s\n', '', 0]);
-    await new Promise((resolve) => earlier.close(resolve));
+    await new Promise<void>((resolve) => other.listen(socketPath(folder, { type: 'procfile', file }), resolve));
+    for (const words of ['fault pause web', 'restart web', 'exec true', 'wait', 'events', 'attach'])
+      expect(await command(words.split(' ')), words).toEqual([
+        '',
+        expect.stringMatching(/runs clusterctl 0\.0\.1.*start it again/),
+        1,
+      ]);
+    expect([...requests]).toEqual(['status']);
+    for (const word of ['status', 'stop']) expect((await command([word]))[2], word).toBe(0);
+    expect(requests).toContain('stop-all');
+    await new Promise((resolve) => other.close(resolve));
   });
 });
 

@@ -246,7 +246,6 @@ describe('a fault', () => {
       'c>a true',
     ]);
     expect(faults.faults()).toMatchObject([{ id: 'f1', command: 'partition --isolate a', targets: ['a'] }]);
-    expect(faults.faults()[0]?.bitMs).toBe(faults.faults()[0]?.effectiveMs);
     expect(await text(faults, 'list')).toBe('f1: a is cut off from b, c');
     expect(await text(faults, 'heal f1')).toBe('f1 healed: `partition --isolate a` is undone');
     expect([links.rules, faults.faults()]).toEqual([[], []]);

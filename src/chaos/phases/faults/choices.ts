@@ -155,8 +155,7 @@ export function choicesOf(topology: Topology): readonly FaultChoice[] {
 }
 
 /**
- * Whether a client calls one member or several can be chance, so a pattern may name the member or `used-by`. It may also
- * have the delay that slow disks had in the searches of 0.4.0.
+ * Whether a client calls one member or several can be chance, so a pattern may name the member or `used-by`.
  */
 function aliasesOf(terms: string, topology: Topology): readonly string[] {
   const membersOf = (user: string) =>
@@ -171,8 +170,7 @@ function aliasesOf(terms: string, topology: Topology): readonly string[] {
     return terms.replace(/[^\s,=>]+/g, (target) => (isUsed(target) ? `used-by:${user.name}` : target));
   });
   const byMember = terms.replace(/used-by:([^\s,=>]+)/g, (target, user: string) => membersOf(user)[0] ?? target);
-  const withAll = byMember.replace(/\ball:\S+/, 'all');
-  return [...byUser, withAll, withAll.replace(samples.slowDisks, 'disk all --slow 1500ms')];
+  return [...byUser, byMember.replace(/\ball:\S+/, 'all')];
 }
 
 /** Returns the isolation of each member of etcd by its name. Only the essential trials of etcd's clients use these. */

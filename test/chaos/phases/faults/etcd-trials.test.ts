@@ -91,12 +91,9 @@ it('plans the same faults whether or not a connection is still open', () => {
   expect(choicesOf(closed)).toEqual(choicesOf(shop));
 });
 
-it.each([
-  ['kill etcd2', 'kill used-by:web'],
-  ['disk all --slow 1500ms', 'disk all --slow 300ms'],
-])('selects with the pattern %s the fault %s', (pattern, words) => {
-  const selection = new TrialSelection({ only: [pattern], except: [] });
-  expect(choicesOf(shop).find((choice) => selection.allows(termsOf(choice)))?.words).toBe(words);
+it('selects the member that a client uses by its name', () => {
+  const selection = new TrialSelection({ only: ['kill etcd2'], except: [] });
+  expect(choicesOf(shop).find((choice) => selection.allows(termsOf(choice)))?.words).toBe('kill used-by:web');
 });
 
 it.each([
