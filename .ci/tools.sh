@@ -4,6 +4,7 @@ export REAL_ETCD_DIR="${REAL_ETCD_DIR:-$HOME/.cache/clusterctl/real-etcd}"
 # Some tests run these programs as another user, who cannot read our home folder.
 programs=/var/tmp/clusterctl-ci
 PATH=$programs/nats/bin:$PATH:$programs/valkey/bin
+export NEWEST_SERVERS_DIR=$programs
 
 # Builds real etcd 3.6.5 and 3.5.23 from their Go modules, and installs Debian's 3.4.23 and the other programs that tests need.
 tools() {
@@ -34,7 +35,8 @@ tools() {
   # Debian's NATS 2.9.10 has no `sync_interval`, and its replicas can diverge after a partition.
   [ "$(nats-server --version 2> /dev/null)" = 'nats-server: v2.12.1' ] ||
     GOBIN=$programs/nats/bin go install github.com/nats-io/nats-server/v2@v2.12.1 || return
-  conda valkey valkey-server || return
+  # `stale-primary` is also compared with the newest servers.
+  conda postgres postgresql && conda redis redis-server && conda valkey valkey-server || return
   docker_tools || return
   # This compiles the helpers of the release package.
   apt musl-tools || return

@@ -8,7 +8,7 @@ export interface ReadOnlyFilter {
 }
 
 export interface ReadOnlyListener {
-  /** The server has responded, and the connection is read-only. Called at most once. */
+  /** The server has accepted a request or refused a write, and the connection is read-only. Called at most once. */
   onReadOnly(): void;
   /** The caller gets a standby's error. The text contains nothing of the request. */
   onError(text: string): void;

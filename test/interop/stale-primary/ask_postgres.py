@@ -1,4 +1,7 @@
-"""ask_postgres.py PORT simple|extended: sends each list of statements in the JSON input over a new connection, and prints the results."""
+"""ask_postgres.py PORT simple|extended: sends each list of statements in the JSON input over a new connection, and prints the results.
+
+The password is in PGPASSWORD.
+"""
 import json
 import sys
 

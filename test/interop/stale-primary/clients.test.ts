@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { FaultRun } from '../../support/fault-run.ts';
 import { whyNoTap } from '../../support/tap.ts';
 import { until } from '../../support/until.ts';
-import { hasServers, python, startPostgres, startRedis } from './servers.ts';
+import { hasServers, password, python, startPostgres, startRedis } from './servers.ts';
 
 const writers = ['postgres', 'redis'].flatMap((server) =>
   ['stuck', 'mended'].map((variant) => ({ server, variant, name: `${server}_${variant}` })),
@@ -17,8 +17,8 @@ describe.skipIf(!hasServers)('clients of services (needs postgresql, redis-serve
   beforeAll(async () => {
     const [postgres, redis] = await Promise.all([startPostgres(), startRedis()]);
     urls = {
-      DATABASE_URL: `postgresql://app@127.0.0.1:${postgres.primary}/postgres`,
-      REDIS_URL: `redis://127.0.0.1:${redis.primary}`,
+      DATABASE_URL: `postgresql://app:${password}@127.0.0.1:${postgres.primary}/postgres`,
+      REDIS_URL: `redis://:${password}@127.0.0.1:${redis.primary}`,
     };
     return () => Promise.all([postgres.close(), redis.close()]);
   });

@@ -7,10 +7,19 @@ import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { isRefusedByReplica } from '../../../src/faults/protocols/redis/replica-commands.ts';
 import { bulkString, RespReader, type RespValue } from '../../../src/faults/protocols/redis/resp.ts';
-import { programOnPath } from '../../support/real-etcd.ts';
 import { staleRelay } from '../../support/stale-relay.ts';
 import { until } from '../../support/until.ts';
-import { hasServers, python, type ServerPair, startPostgres, startRedis } from './servers.ts';
+import {
+  debianPostgres,
+  hasServers,
+  newestProgram,
+  password,
+  python,
+  redisCli,
+  type ServerPair,
+  startPostgres,
+  startRedis,
+} from './servers.ts';
 
 const insert = "insert into orders (note) values ('a')";
 /** Each list is one session. */
@@ -57,24 +66,47 @@ const sqlSessions = [
   ["select 'pg_is_in_recovery()', $a$ $A$; listen x; $a$, E'\\'; begin read write' as \"pg_is_in_recovery()\", 'é'"],
   ["select E'a'\n'\\' pg_is_in_recovery() ', $é$ pg_is_in_recovery() $é$ --\r, pg_is_in_recovery()"],
   ['set standard_conforming_strings = off', "select 'a\\' pg_is_in_recovery() '"],
+  [
+    'select pg_is_in_recovery() and pg_is_wal_replay_paused()',
+    'select pg_catalog.pg_is_wal_replay_paused(), pg_get_wal_replay_pause_state()',
+    'select * from pg_get_wal_replay_pause_state()',
+  ],
+  [
+    "select trim(both from current_setting('in_hot_standby'))",
+    "select substring('only' from current_setting('in_hot_standby'))",
+    "select current_setting('in_hot_standby' || '_not', true)",
+  ],
+  [
+    'select * from pg_is_in_recovery() with ordinality',
+    "select * from rows from (pg_is_in_recovery(), current_setting('in_hot_standby'))",
+    'select pg_is_in_recovery.* from pg_is_in_recovery()',
+  ],
+  ["commit prepared 'a'", "rollback prepared 'a'", 'begin', "prepare transaction 'a'", 'rollback'],
+  ['prepare transaction as select pg_is_in_recovery()', 'execute transaction'],
 ];
 
-describe.skipIf(!hasServers)('PostgreSQL (needs postgresql and python3-psycopg)', () => {
+const newestPostgres = newestProgram('postgres', 'postgres');
+
+describe.skipIf(!hasServers || newestPostgres === null).each([
+  ["Debian's", debianPostgres],
+  ['the newest', newestPostgres],
+])('%s PostgreSQL (needs postgresql, python3-psycopg and NEWEST_SERVERS_DIR)', (_, program) => {
+  const client = execa({ env: { PGPASSWORD: password } });
   let servers: ServerPair;
   beforeAll(async () => {
-    servers = await startPostgres();
+    servers = await startPostgres(program);
     return servers.close;
   });
 
   async function ask(port: number, sessions: readonly (readonly string[])[], protocol = 'simple'): Promise<unknown> {
     const script = join(import.meta.dirname, 'ask_postgres.py');
     return JSON.parse(
-      (await execa({ input: JSON.stringify(sessions) })`${python} ${script} ${port} ${protocol}`).stdout,
+      (await client({ input: JSON.stringify(sessions) })`${python} ${script} ${port} ${protocol}`).stdout,
     );
   }
 
   function psql(port: number, options: string, sql = insert) {
-    return execa({
+    return client({
       reject: false,
     })`psql -XAt -c ${sql} ${`host=127.0.0.1 port=${port} user=app dbname=postgres ${options}`}`;
   }
@@ -132,8 +164,10 @@ describe.skipIf(!hasServers)('PostgreSQL (needs postgresql and python3-psycopg)'
 const script = (code: string) => ['eval', code, '0'];
 const deletion = "return redis.call('del', 'a')";
 const lookalike = "-ERR unknown command 'clusterctl-stale-primary-write'\r\n# Replication\r\nrole:master\r\n";
-/** Each list is one session, and is sent as one pipeline. A string is split into words. */
-const redisSessions: readonly (readonly (string | readonly string[])[])[] = [
+/** The requests of one connection, which are sent as one pipeline. A string is split into words. */
+type RedisSession = readonly (string | readonly string[])[];
+
+const sessionsAfterLogin: readonly RedisSession[] = [
   [
     'set a 1',
     'INCR a',
@@ -167,6 +201,23 @@ const redisSessions: readonly (readonly (string | readonly string[])[])[] = [
   ],
 ];
 
+const [auth, helloAuth] = [`auth ${password}`, `hello 3 auth default ${password}`];
+const redisSessions: readonly RedisSession[] = [
+  ...sessionsAfterLogin.map((session) => [auth, ...session]),
+  [helloAuth, 'set a 1', 'role'],
+  ['info replication', 'hello 3', 'hello 3 auth default wrong', 'role', 'get a', helloAuth, 'info replication'],
+  ['multi', 'exec', auth, 'multi', 'role', 'exec'],
+  [auth, 'subscribe a b', 'reset', 'role', helloAuth, 'role', 'multi', 'reset', 'reset', helloAuth],
+  [auth, script("return redis.error_reply('NOAUTH no')"), script("return redis.status_reply('RESET')"), 'role'],
+];
+
+function encoded(session: RedisSession): string {
+  return session
+    .map((request) => (typeof request === 'string' ? request.split(' ') : request))
+    .map((words) => `*${words.length}\r\n${words.map(bulkString).join('')}`)
+    .join('');
+}
+
 /** Sends the requests, and returns their responses without what differs between any two servers. */
 async function askRedis(port: number, requests: string): Promise<readonly unknown[]> {
   const socket = connect(port, '127.0.0.1');
@@ -186,11 +237,15 @@ function comparable({ type, text, items }: RespValue): unknown {
   return [type, text, ...items.map(comparable)];
 }
 
-const redisPrograms = ['redis-server', 'valkey-server'];
+const redisPrograms = [
+  ["Debian's Redis", 'redis-server'],
+  ['the newest Redis', newestProgram('redis', 'redis-server')],
+  ['the newest Valkey', newestProgram('valkey', 'valkey-server')],
+] as const;
 
-describe.skipIf(redisPrograms.map(programOnPath).includes(null)).each(redisPrograms)(
-  '%s (needs Redis and Valkey)',
-  (program) => {
+describe.skipIf(!hasServers || redisPrograms.some(([, program]) => program === null)).each(redisPrograms)(
+  '%s (needs redis-server and NEWEST_SERVERS_DIR)',
+  (_, program) => {
     let servers: ServerPair;
     beforeAll(async () => {
       servers = await startRedis(program);
@@ -202,21 +257,44 @@ describe.skipIf(redisPrograms.map(programOnPath).includes(null)).each(redisProgr
       async (_, session) => {
         const relay = await staleRelay(servers.primary);
         relay.failOver();
-        const requests = session
-          .map((request) => (typeof request === 'string' ? request.split(' ') : request))
-          .map((words) => `*${words.length}\r\n${words.map(bulkString).join('')}`)
-          .join('');
+        const requests = encoded(session);
         const inline = 'SET a "b c"\r\n\r\nrole\n';
         expect(await askRedis(relay.port, requests + inline)).toEqual(
           await askRedis(servers.standby, requests + inline),
         );
-        expect((await execa`redis-cli -p ${servers.primary} dbsize`).stdout).toBe('0');
+        expect((await redisCli`redis-cli -p ${servers.primary} dbsize`).stdout).toBe('0');
       },
     );
 
+    it('a script that writes gets READONLY, also if the user may not run EVAL_RO', async () => {
+      const relay = await staleRelay(servers.primary);
+      relay.failOver();
+      const requests = encoded([`auth listed ${password}`, script("return redis.call('incr', 'a')")]);
+      for (const port of [servers.standby, relay.port])
+        expect((await askRedis(port, requests))[1]).toEqual([expect.anything(), expect.stringMatching(/^READONLY /)]);
+    });
+
+    it('counts no connection whose login has failed', async () => {
+      const relay = await staleRelay(servers.primary);
+      relay.failOver();
+      const socket = connect(relay.port, '127.0.0.1');
+      socket.write(encoded(['hello 3 auth default wrong']));
+      expect(String(await once(socket, 'data'))).toMatch(/^-WRONGPASS/);
+      socket.destroy();
+      expect(relay.facts()?.readOnly).toMatchObject({ connections: 0 });
+    });
+
+    it('refuses the writes to vector sets, which no category of the server lists', async () => {
+      const relay = await staleRelay(servers.primary);
+      relay.failOver();
+      const requests = encoded([auth, 'vadd v values 1 1 a', 'vsetattr v a {}', 'vrem v a']);
+      const refusal = [expect.anything(), expect.stringMatching(/^READONLY /)];
+      expect((await askRedis(relay.port, requests)).slice(1, -1)).toEqual([refusal, refusal, refusal]);
+    });
+
     it('refuses exactly the commands that the server lists as writes', async () => {
       const listed = async (category: string) =>
-        (await execa({ lines: true })`redis-cli -p ${servers.primary} acl cat ${category}`).stdout;
+        (await redisCli({ lines: true })`redis-cli -p ${servers.primary} acl cat ${category}`).stdout;
       const [writes, ...all] = await Promise.all(['write', 'fast', 'slow'].map(listed));
       const refused = all.flat().filter((command) => {
         const [name = '', subcommand = ''] = command.split('|');

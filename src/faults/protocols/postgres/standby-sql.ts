@@ -27,6 +27,9 @@ const refusals = {
   serializable: { code: '0A000', message: 'cannot use serializable mode in a hot standby' },
   listen: duringRecovery('LISTEN'),
   notify: duringRecovery('NOTIFY'),
+  prepare: duringRecovery('PREPARE TRANSACTION'),
+  commit: duringRecovery('COMMIT PREPARED'),
+  rollback: duringRecovery('ROLLBACK PREPARED'),
 } as const satisfies Record<string, StandbyError>;
 type Refusal = keyof typeof refusals;
 
@@ -43,8 +46,18 @@ const standbySettings: ReadonlyMap<string, string> = new Map([
   [readOnlyParameter, 'off'],
 ]);
 
+/** A value, and its type. */
+type Answer = readonly [sql: string, type: string];
+
+/** A standby's results of functions without arguments. On a primary, all but the first fail. */
+const standbyResults: ReadonlyMap<string, Answer> = new Map([
+  ['pg_is_in_recovery', ['true', 'boolean']],
+  ['pg_is_wal_replay_paused', ['false', 'boolean']],
+  ['pg_get_wal_replay_pause_state', ["'not paused'", 'text']],
+]);
+
 /** SQL without any of these words needs no change. */
-const trigger = /write|serializable|listen|notify|read_only|in_recovery|in_hot_standby/i;
+const trigger = /write|serializable|listen|notify|prepare|read_only|in_recovery|replay_pause|in_hot_standby/i;
 /** Other statements allow no subquery in their expressions, or fail as writes anyway. */
 const queryVerbs = ['select', 'with', 'values', '(', 'prepare', 'declare', 'explain', 'copy'];
 
@@ -66,9 +79,13 @@ export function refusalIn(message: string): StandbyError | undefined {
 
 /** The edits are in the order of the text. */
 function editsOf(statement: Tokens): readonly Edit[] {
-  const [verb, second] = statement;
+  const [verb, second, third] = statement;
   if (is(verb, 'listen')) return refused(statement, 'listen');
   if (is(verb, 'notify')) return refused(statement, 'notify');
+  if (is(verb, 'commit') && is(second, 'prepared')) return refused(statement, 'commit');
+  if (is(verb, 'rollback') && is(second, 'prepared')) return refused(statement, 'rollback');
+  // `PREPARE transaction AS …` prepares a statement with that name.
+  if (is(verb, 'prepare') && is(second, 'transaction') && !is(third, 'as', '(')) return refused(statement, 'prepare');
   if (is(verb, 'begin', 'start')) return transactionEdits(statement);
   if (is(verb, 'set')) return setEdits(statement);
   if (is(verb, ...queryVerbs)) return callEdits(statement);
@@ -110,29 +127,16 @@ function setEdits(statement: Tokens): readonly Edit[] {
 
 /** Changes the calls of built-in functions that reveal the server's role, or that would make the session writable. */
 function callEdits(statement: Tokens): readonly Edit[] {
-  const edits: Edit[] = [];
-  /** Whether a comma at each depth separates the items of a FROM clause. */
-  const isInFrom: boolean[] = [];
-  for (const [at, token] of statement.entries()) {
-    const beginsFrom = is(token, 'from', 'join') && !is(statement[at - 1], 'distinct');
-    if (beginsFrom || is(token, ...clausesAfterFrom)) isInFrom[token.depth] = beginsFrom;
-    if (is(token, '(', '[')) isInFrom[token.depth + 1] = false;
-
+  return statement.flatMap((_, at) => {
     const call = builtInCallAt(statement, at);
-    if (call === null) continue;
-    const isTable = isInFrom[token.depth] === true && is(call.before, 'from', 'join', 'lateral', ',');
-    edits.push(...editsOfCall(call, isTable));
-  }
-  return edits;
+    return call === null ? [] : editsOfCall(call);
+  });
 }
-
-const clausesAfterFrom = ['select', 'where', 'group', 'having', 'window', 'order', 'limit', 'returning', 'values'];
 
 interface Call {
   readonly name: string;
   /** The function's name, with its schema if there is one. */
   readonly nameTokens: Tokens;
-  readonly before: Token | undefined;
   /** The first tokens after the opening parenthesis. */
   readonly following: Tokens;
 }
@@ -146,53 +150,39 @@ function builtInCallAt(statement: Tokens, at: number): Call | null {
   return {
     name: nameOf(statement[at]),
     nameTokens: statement.slice(first, at + 1),
-    before: statement[first - 1],
-    following: statement.slice(at + 2, at + 8),
+    following: statement.slice(at + 2, at + 6),
   };
 }
 
-function editsOfCall(call: Call, isTable: boolean): readonly Edit[] {
+function editsOfCall(call: Call): readonly Edit[] {
   const { name, following } = call;
-  const [argument] = following;
-  if (name === 'pg_is_in_recovery' && is(argument, ')')) return answered(call, 'true', 'boolean', isTable);
-  if (argument?.type !== 'literal') return [];
+  const [argument, afterArgument] = following;
+  const result = standbyResults.get(name);
+  if (result !== undefined) return is(argument, ')') ? answered(call, result, 'pg_is_in_recovery') : [];
+  if (argument?.type !== 'literal' || !is(afterArgument, ',', ')')) return [];
 
   const parameter = plainValueOf(argument);
   if (name === 'set_config' && parameter === readOnlyParameter)
     return [inserted(argument.start, `'${harmlessPrefix}' || `)];
   const setting = name === 'current_setting' ? standbySettings.get(parameter) : undefined;
-  return setting === undefined ? [] : answered(call, `'${setting}'`, 'text', isTable);
+  return setting === undefined ? [] : answered(call, [`'${setting}'`, 'text'], name);
 }
 
 /**
- * Wraps a call in an expression with this value. Callers read the column by the function's name, which a subquery
- * keeps. In a FROM clause, a `CAST` behaves as a function does, and takes the function's name as its alias.
+ * Wraps a call in an expression with this value. A `CAST` is valid wherever a call is, also in a FROM clause. Callers
+ * read the column by the function's name, which the subquery keeps. `called` is the function that gets the arguments,
+ * and must succeed on a primary.
  */
-function answered(
-  { name, nameTokens: [first], following }: Call,
-  value: string,
-  type: string,
-  isTable: boolean,
-): Edit[] {
-  const closingAt = following.findIndex((token) => is(token, ')'));
-  const closing = following[closingAt];
-  const hasPlainArguments = !following.slice(0, closingAt).some((token) => is(token, '('));
-  if (first === undefined || closing?.depth !== first.depth || !hasPlainArguments) return [];
-
-  const subquery = `(SELECT ${value}::${type} AS ${name} FROM `;
-  if (!isTable) return [inserted(first.start, subquery), inserted(closing.end, ')')];
-  const next = following[closingAt + 1];
-  const hasAlias = isName(next) && !is(next, ...wordsAfterTable);
+function answered({ name, nameTokens, following }: Call, [value, type]: Answer, called: string): readonly Edit[] {
+  const [first, last] = [nameTokens.at(0), nameTokens.at(-1)];
+  const closing = following.find((token) => is(token, ')'));
+  if (first === undefined || last === undefined || closing?.depth !== first.depth) return [];
   return [
-    inserted(first.start, ` CAST(${subquery}`),
-    inserted(closing.end, `) AS ${type})${hasAlias ? '' : ` ${name} `}`),
+    inserted(first.start, ` CAST((SELECT ${value}::${type} AS ${name} FROM `),
+    replaced(last, called),
+    inserted(closing.end, `) AS ${type})`),
   ];
 }
-
-const wordsAfterTable = [
-  ...clausesAfterFrom,
-  ...'cross except fetch for full inner intersect join left natural offset on right union using with'.split(' '),
-];
 
 /** The names of parameters are not case-sensitive, even in quotes. Empty unless the token is a name. */
 function nameOf(token: Token | undefined): string {

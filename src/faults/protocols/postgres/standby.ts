@@ -42,6 +42,10 @@ export class StandbyFilter implements ReadOnlyFilter {
   readonly #parameters = new Map<string, string | null>(
     [readOnlyParameter, 'server_version', 'standard_conforming_strings', 'client_encoding'].map((name) => [name, null]),
   );
+  /** How many ReadyForQuery messages the server still owes. The first one ends the login. */
+  #outstanding = 1;
+  /** An Execute has been sent, and no request since then that gets a ReadyForQuery. */
+  #isExecuting = false;
 
   constructor(hooks: StandbyHooks) {
     this.#hooks = hooks;
@@ -66,7 +70,17 @@ export class StandbyFilter implements ReadOnlyFilter {
       return isValid ? { bytes: message.bytes, rewrite: (frame) => this.#opening(frame) } : this.#giveUp();
     }
     const hasSql = 'QP'.includes(message.type) && message.bytes <= inspectedBytesMax;
-    return { bytes: message.bytes, rewrite: hasSql ? (frame) => this.#withStandbySql(frame) : undefined };
+    const knowsEscapes = this.#knowsEscapes();
+    this.#noteRequest(message.type);
+    return { bytes: message.bytes, rewrite: hasSql ? (frame) => withStandbySql(frame, knowsEscapes) : undefined };
+  }
+
+  #noteRequest(type: string): void {
+    if (type === 'E') this.#isExecuting = true;
+    // A Query, a Sync or a FunctionCall.
+    if (!'QSF'.includes(type)) return;
+    this.#outstanding++;
+    this.#isExecuting = false;
   }
 
   /** For the messages before the login, which have no type. */
@@ -88,21 +102,14 @@ export class StandbyFilter implements ReadOnlyFilter {
       : frame;
   }
 
-  #withStandbySql(frame: Buffer): Buffer {
-    const [type, body] = [frame.toString('latin1', 0, 1), frame.toString('latin1', headerBytes)];
-    // A Parse begins with the name of its statement.
-    const start = type === 'P' ? body.indexOf('\0') + 1 : 0;
-    const end = body.indexOf('\0', start);
-    const sql = body.slice(start, end);
-    if (end < 0 || (sql.includes('\\') && this.#hasUnusualBackslashes())) return frame;
-    const changed = standbySql(sql);
-    return changed === sql ? frame : messageOf(type, body.slice(0, start) + changed + body.slice(end));
-  }
-
-  /** Whether a backslash may end a literal at another place than the tokenizer assumes. */
-  #hasUnusualBackslashes(): boolean {
+  /**
+   * Whether the server will read a backslash in the next request as the tokenizer does. Any statement can change the
+   * two settings, and the server reports a change only with its ReadyForQuery.
+   */
+  #knowsEscapes(): boolean {
+    if (this.#outstanding > 0 || this.#isExecuting) return false;
     const encoding = this.#parameters.get('client_encoding') ?? '';
-    return this.#parameters.get('standard_conforming_strings') === 'off' || ambiguousEncoding.test(encoding);
+    return this.#parameters.get('standard_conforming_strings') !== 'off' && !ambiguousEncoding.test(encoding);
   }
 
   #handleResponse(bytes: Buffer, start: number): FrameHandling | 'incomplete' {
@@ -112,6 +119,7 @@ export class StandbyFilter implements ReadOnlyFilter {
     if (message === 'incomplete') return message;
     if (message === 'invalid') return this.#giveUp();
 
+    if (message.type === 'Z') this.#outstanding--;
     const isRead =
       (this.#state === 'login' ? 'SERZ' : 'SE').includes(message.type) && message.bytes <= responseBytesMax;
     return { bytes: message.bytes, rewrite: isRead ? (frame) => this.#response(message.type, frame) : undefined };
@@ -182,6 +190,18 @@ export class StandbyFilter implements ReadOnlyFilter {
     this.#hooks.onObstacle('unreadable');
     return restOfConnection;
   }
+}
+
+/** Unless `knowsEscapes`, a quote after a backslash may or may not end its literal, so such SQL stays as it is. */
+function withStandbySql(frame: Buffer, knowsEscapes: boolean): Buffer {
+  const [type, body] = [frame.toString('latin1', 0, 1), frame.toString('latin1', headerBytes)];
+  // A Parse begins with the name of its statement.
+  const start = type === 'P' ? body.indexOf('\0') + 1 : 0;
+  const end = body.indexOf('\0', start);
+  const sql = body.slice(start, end);
+  if (end < 0 || (!knowsEscapes && sql.includes("\\'"))) return frame;
+  const changed = standbySql(sql);
+  return changed === sql ? frame : messageOf(type, body.slice(0, start) + changed + body.slice(end));
 }
 
 /** `body` is in Latin-1. `type` is empty for a StartupMessage. */

@@ -20,9 +20,13 @@ const writeCommands = `append ardel ardelrange arinsert armset arring arseek ars
 const jsonCommands = `arrappend arrinsert arrpop arrtrim clear del forget merge mset numincrby nummultby numpowby set
   strappend toggle`;
 
+/** The writes to the vector sets of Redis 8, which `ACL CAT write` omits. */
+const vectorCommands = ['vadd', 'vrem', 'vsetattr'];
+
 const refused: ReadonlySet<string> = new Set([
   ...writeCommands.split(/\s+/),
   ...jsonCommands.split(/\s+/).map((name) => `json.${name}`),
+  ...vectorCommands,
 ]);
 
 /**

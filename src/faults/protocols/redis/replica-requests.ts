@@ -2,6 +2,7 @@
 import { type FrameHandling, restOfConnection } from '../frame-rewriter.ts';
 import { remember } from '../remember.ts';
 import { isRefusedByReplica, scriptCommands } from './replica-commands.ts';
+import type { LoginMarkers } from './replica-login.ts';
 import { isRoleQuestion, type RoleQuestion } from './replica-roles.ts';
 import { bulkString } from './resp.ts';
 
@@ -30,6 +31,7 @@ const headBytesMax = 256;
 const questionsMax = 16;
 
 export class ReplicaRequests {
+  readonly #login: LoginMarkers;
   /** How many arguments of the current array follow its head. */
   #argumentsLeft = 0;
   #isInInlineCommand = false;
@@ -39,6 +41,10 @@ export class ReplicaRequests {
   readonly #questions = new Map<number, Map<number, RoleQuestion>>();
   /** `CLIENT REPLY SKIP` is meant for the next request, and not for a marker. */
   #skipsNextResponse = false;
+
+  constructor(login: LoginMarkers) {
+    this.#login = login;
+  }
 
   /** See `HandleFrame`. The server closes a connection with an invalid request, so the rest may pass. */
   handle(bytes: Buffer, start: number): FrameHandling | 'incomplete' {
@@ -97,12 +103,14 @@ export class ReplicaRequests {
   #handleHead({ words: [name, subcommand = '', option], bytes, renamed }: Head): FrameHandling {
     // The server ignores an empty request.
     if (name === undefined && this.#argumentsLeft === 0) return { bytes };
-    const marker = this.#markerBefore(name ?? '');
-    const isSkipped = this.#skipsNextResponse;
+    const wanted = this.#markerBefore(name ?? '');
+    const isOpeningHello = name === 'hello' && this.#login.isFirstRequest;
+    if (isOpeningHello) this.#login.beginsWithHello = true;
+    const marker = this.#skipsNextResponse || isOpeningHello ? null : wanted;
     this.#skipsNextResponse = name === 'client' && subcommand === 'reply' && option === 'skip';
+    this.#login.addRequest(marker, name === 'reset' && subcommand === '');
 
-    if (marker !== null && !isSkipped)
-      return { bytes, prefix: Buffer.from(`*1\r\n${bulkString(markerPrefix + marker)}`) };
+    if (marker !== null) return { bytes, prefix: Buffer.from(`*1\r\n${bulkString(markerPrefix + marker)}`) };
     const newName = nameOnPrimary(name ?? '', subcommand);
     return { bytes, rewrite: newName === null ? undefined : () => Buffer.from(renamed(newName), 'latin1') };
   }

@@ -6,6 +6,7 @@ import type { Address } from '../../../supervisor/participant.ts';
 import { type FrameHandling, noBytes, restOfConnection } from '../frame-rewriter.ts';
 import type { ReadOnlyListener } from '../read-only-filter.ts';
 import { inspectedBytesMax } from '../write-reader.ts';
+import type { LoginMarkers } from './replica-login.ts';
 import { markerPrefix, type Questions } from './replica-requests.ts';
 import { isRoleQuestion, type RoleQuestion, replicaAnswer } from './replica-roles.ts';
 import { blobTypes, lineTypes, listTypes, pairTypes } from './resp.ts';
@@ -41,9 +42,12 @@ interface Transaction {
 
 const readOnlyError = "READONLY You can't write against a read only replica.";
 const markerError = new RegExp(`^ERR unknown command \\W${markerPrefix}(\\w+)`, 'i');
-/** A script has tried to write, declares that it will, or the server is too old for read-only scripts. */
+/**
+ * A script has tried to write, or declares that it will. Or it cannot be run read-only, because the server is too old
+ * or the user lacks the right: such a script counts as a write.
+ */
 const scriptError =
-  /^ERR (?:Write commands are not allowed from read-only scripts\.?|Can not execute a script with write flag using \*_ro command\.|unknown command \Weval(?:sha)?_ro\W.*)/;
+  /^NOPERM .* to run the '(?:eval|evalsha|fcall)_ro' command|^ERR (?:Write commands are not allowed from read-only scripts\.?|Can not execute a script with write flag using \*_ro command\.|unknown command \Weval(?:sha)?_ro\W.*)/;
 
 /**
  * Only the start of a longer line is read. The error of a marker is shorter, because the server truncates the quoted
@@ -54,8 +58,10 @@ export const lineBytesMax = 1_024;
 export class ReplicaResponses {
   readonly #listener: ReadOnlyListener;
   readonly #primary: Address;
+  readonly #login: LoginMarkers;
   readonly #takeQuestionsOf: (transactionId: number) => Questions | undefined;
   #hasResponded = false;
+  #isReadOnly = false;
   #isInLongLine = false;
   /** How many values the current response still lacks, at any depth. */
   #outstanding = 0;
@@ -66,9 +72,15 @@ export class ReplicaResponses {
   #queuedQuestions: Map<number, RoleQuestion> | null = null;
   #answer: Answer | null = null;
 
-  constructor(listener: ReadOnlyListener, primary: Address, takeQuestionsOf: (id: number) => Questions | undefined) {
+  constructor(
+    listener: ReadOnlyListener,
+    primary: Address,
+    login: LoginMarkers,
+    takeQuestionsOf: (id: number) => Questions | undefined,
+  ) {
     this.#listener = listener;
     this.#primary = primary;
+    this.#login = login;
     this.#takeQuestionsOf = takeQuestionsOf;
   }
 
@@ -85,11 +97,14 @@ export class ReplicaResponses {
       this.#listener.onObstacle('unreadable');
       return restOfConnection;
     }
-    if (!this.#hasResponded) this.#listener.onReadOnly();
+    if (!this.#hasResponded && this.#login.beginsWithHello) this.#expect('hello');
     this.#hasResponded = true;
+    // A connection whose login fails gets only errors.
+    if (element.type !== '-') this.#noteReadOnly();
     this.#isInLongLine = element.isTruncated;
 
-    const [, marker] = (element.type === '-' && !element.isTruncated && markerError.exec(element.line)) || [];
+    const counted = this.#outstanding === 0 ? this.#login.addResponse(element.type, element.line) : undefined;
+    const [, marker = counted] = (element.type === '-' && !element.isTruncated && markerError.exec(element.line)) || [];
     if (marker !== undefined && marker.toLowerCase() !== 'write') {
       this.#expect(marker.toLowerCase());
       return { bytes: element.bytes, rewrite: () => noBytes };
@@ -99,6 +114,11 @@ export class ReplicaResponses {
     if (marker !== undefined) return this.#refusal(element, () => `${readOnlyError}\r\n`);
     if (element.type !== '-' || !scriptError.test(element.line)) return { bytes: element.bytes };
     return this.#refusal(element, (line) => line.replace(scriptError, readOnlyError));
+  }
+
+  #noteReadOnly(): void {
+    if (!this.#isReadOnly) this.#listener.onReadOnly();
+    this.#isReadOnly = true;
   }
 
   /** `marker` is a question, or the number of a transaction. */
@@ -170,6 +190,7 @@ export class ReplicaResponses {
 
   /** `change` gets the error's line without its type. */
   #refusal({ bytes }: Element, change: (line: string) => string): FrameHandling {
+    this.#noteReadOnly();
     this.#listener.onError(readOnlyError);
     return { bytes, rewrite: (frame) => Buffer.from(`-${change(frame.toString('latin1', 1))}`, 'latin1') };
   }

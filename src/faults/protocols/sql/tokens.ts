@@ -19,7 +19,7 @@ export type Tokens = readonly Token[];
 const verbatim = (quote: string) => `(?:${quote}[^${quote}]*${quote}?)+`;
 const escaped = (quote: string) => String.raw`(?:${quote}[^${quote}\\]*(?:\\.[^${quote}\\]*)*${quote}?)+`;
 /** In PostgreSQL, a string goes on in the next string if a line break is between them, and keeps its escapes. */
-const continuation = String.raw`[ \t\f]*(?:--[^\n\r]*)?[\n\r](?:[ \t\f\n\r]|--[^\n\r]*[\n\r])*`;
+const continuation = String.raw`[ \t\f\v]*(?:--[^\n\r]*)?[\n\r](?:[ \t\f\v\n\r]|--[^\n\r]*[\n\r])*`;
 
 function lexer(parts: Readonly<Record<'comment' | 'literal' | 'quoted' | 'parameter', string>>): RegExp {
   const { comment, literal, quoted, parameter } = parts;

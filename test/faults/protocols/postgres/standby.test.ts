@@ -85,14 +85,17 @@ const statement = fc.oneof(
   quoted.map((text) => [`select ${text}`, `select ${text}`]),
   quoted.map((text) => [
     `select ${text}, pg_is_in_recovery()`,
-    `select ${text}, (SELECT true::boolean AS pg_is_in_recovery FROM pg_is_in_recovery())`,
+    `select ${text},  CAST((SELECT true::boolean AS pg_is_in_recovery FROM pg_is_in_recovery()) AS boolean)`,
   ]),
   fc.constant(['listen a', refusedListen]),
 );
 const unchanged = (text: string) => [text, text];
+/** In a pipeline, SQL with a quote after a backslash stays as it is. */
+const pipelined = ([sent = '', arrives = '']: readonly string[]) => [sent, sent.includes("\\'") ? sent : arrives];
+const statements = fc.array(statement).map((all) => [0, 1].map((side) => all.map((pair) => pair[side]).join(';')));
 const request = fc.oneof(
-  fc.array(statement).map((all) => [0, 1].map((side) => message('Q', `${all.map((pair) => pair[side]).join(';')}\0`))),
-  statement.map((pair) => pair.map((sql) => message('P', `listen a\0${sql}\0\0\0`))),
+  statements.map((pair) => pipelined(pair).map((sql) => message('Q', `${sql}\0`))),
+  statement.map((pair) => pipelined(pair).map((sql) => message('P', `listen a\0${sql}\0\0\0`))),
   fc.tuple(fc.constantFrom(...'BdEpSF'), bait).map(([type, body]) => unchanged(message(type, body))),
 );
 const response = fc.oneof(
@@ -123,6 +126,13 @@ it('changes only what it must, however the traffic is split and pipelined', () =
   );
 });
 
+it('changes no literal, quoted name or comment', () => {
+  fc.assert(
+    fc.property(statements, ([sent = '', arrives]) => void expect(standbySql(sent)).toBe(arrives)),
+    { numRuns: sweep(2_000) },
+  );
+});
+
 it('keeps the literals and comments of a statement that it refuses', () => {
   expect(standbySql("notify /* why */ jobs, 'order 1' -- end")).toMatch(/^SET .* \/\* why \*\/ +,'order 1' -- end$/);
 });
@@ -132,9 +142,32 @@ it.each([
   'select pg_is_in_recovery from roles',
   'create view v as select pg_is_in_recovery()',
   'select read write from t',
+  "select E'a'\v\n\v'\\'; listen to me'",
+  "select current_setting('in_hot_standby' || name)",
   "select current_setting('in_hot_standby' || f(1))",
 ])('leaves %s as it is', (sql) => {
   expect(standbySql(sql)).toBe(sql);
+});
+
+const query = (sql: string) => message('Q', `${sql}\0`);
+const ambiguous = query("select 'it\\'s late; listen to me'");
+
+it.each([
+  ['a Query', query('select change_settings()')],
+  ['an Execute', message('E', '\0\0\0\0\0')],
+  ['an Execute and a Sync', message('E', '\0\0\0\0\0') + message('S', '')],
+])('changes no SQL with an escaped quote while %s may still change what the backslash means', (_, pending) => {
+  const { up } = loggedIn();
+  up(pending);
+  expect(up(ambiguous)).toBe(ambiguous);
+  expect(up(query("notify jobs, 'a\\b'"))).toContain('refuses notify');
+});
+
+it('changes SQL with an escaped quote once every earlier request has its response', () => {
+  const { up, down } = loggedIn();
+  up(query('select 1') + message('E', '\0\0\0\0\0') + message('S', ''));
+  down(ready + ready);
+  expect(up(query("select '\\'; listen a"))).toContain('refuses listen');
 });
 
 it('withholds a query up to its limit, and passes a longer query and large values at once', () => {
@@ -161,8 +194,8 @@ it.each([
   ['has another value for the parameter', loginResponse('off', 'off')],
 ])('behind a pooler that %s, reports that and changes no statement', (_, response) => {
   const { up, onReadOnly, onObstacle } = loggedIn(response);
-  const query = message('Q', 'set session characteristics as transaction read write\0');
-  expect(up(query)).toBe(query);
+  const request = query('set session characteristics as transaction read write');
+  expect(up(request)).toBe(request);
   expect(onReadOnly).not.toHaveBeenCalled();
   expect(onObstacle).toHaveBeenCalledWith('parameter-not-taken');
 });

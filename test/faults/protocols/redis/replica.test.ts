@@ -136,6 +136,14 @@ function transactionOf(queued: readonly Exchange[], id: number): Exchange {
   };
 }
 
+/** Needs no marker, because the first response is its answer. */
+const openingHello: Exchange = {
+  sent: command('hello', '3'),
+  arrives: command('hello', '3'),
+  responded: hello('master'),
+  returns: hello('replica'),
+};
+
 const exchanges = fc
   .array(
     fc.oneof(
@@ -149,7 +157,7 @@ const exchanges = fc
   )
   .map((drawn) => {
     let transactions = 0;
-    return drawn.map((one) => (Array.isArray(one) ? transactionOf(one, ++transactions) : one));
+    return [openingHello, ...drawn.map((one) => (Array.isArray(one) ? transactionOf(one, ++transactions) : one))];
   });
 
 it('changes only what it must, however the traffic is split and pipelined', () => {
@@ -186,6 +194,17 @@ it('takes no later array for the result of a transaction that has failed', () =>
   up(command('multi') + command('role') + command('exec') + command('lrange', 'a', '0', '1'));
   const responses = `+OK\r\n+QUEUED\r\n-EXECABORT discarded\r\n${array([primaryRole])}`;
   expect(down(unknown('1') + responses)).toBe(responses);
+});
+
+it('drops the NOAUTH of a marker before the login and after a RESET, and no other NOAUTH', () => {
+  const { up, down } = newFilter();
+  const noAuth = '-NOAUTH Authentication required.\r\n';
+  const login = command('get', 'a') + command('role') + command('hello', '3', 'auth', 'default', 'secret');
+  up(login + command('subscribe', 'a', 'b') + command('reset') + login + command('ping') + command('role'));
+  const [responded, returns] = [noAuth.repeat(4) + hello('master'), noAuth.repeat(2) + hello('replica')];
+  const between = '>1\r\n+a\r\n>1\r\n+b\r\n+RESET\r\n';
+  expect(down(responded + between + responded)).toBe(returns + between + returns);
+  expect(down(noAuth.repeat(2))).toBe(noAuth.repeat(2));
 });
 
 it('refuses scripts on a server before version 7, which cannot run scripts read-only', () => {
