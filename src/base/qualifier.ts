@@ -353,7 +353,8 @@ const table = {
   },
   'unmatched-role': {
     level: 'hint',
-    meaning: 'a declared cluster has had no leader for 5 s, and no pattern of a role matches what its members respond',
+    meaning:
+      'a declared cluster has had no leader for 5 s, and neither its pattern `leader` nor `follower` matches what its members respond',
     remedy: 'let [the pattern](clusters.md) match a whole line; ignore this if the members were still campaigning',
   },
   'default-port': {

@@ -1,4 +1,11 @@
-/** The job queues that workers use through unreadable calls, and what an execution shows about the end of its job. Pure. */
+/**
+ * The job queues that workers use through unreadable calls, and what an execution shows about the end of its job. Pure.
+ *
+ * The work of a job is the worker's regular writes, apart from those to the queue. An unreadable statement or script of
+ * the worker is a call to the queue if it changes the table of the jobs, if it precedes the work and also occurs while
+ * idle, or if it follows the work and also precedes it. The completion is the first such call, or write to that table,
+ * that follows the work and differs from the claims and the polls.
+ */
 
 import { groupBy } from '../../base/group-by.ts';
 import type { TracedCall } from '../../faults/model/call.ts';

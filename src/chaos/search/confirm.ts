@@ -1,4 +1,9 @@
-/** Repeats a failure on fresh stacks, finds the moves that cause the failure, and measures its failure rate. Pure. */
+/**
+ * Repeats a failure on fresh stacks, finds the moves that cause the failure, and measures its failure rate. Pure.
+ *
+ * So that a scenario does not depend on luck, it keeps a margin: a fault is shortened to 3 s only if 1.5 s fails too. A
+ * simpler trial is discarded if it fails less often than the original. A repetition starts only if it can finish.
+ */
 
 import { SerialQueue } from '../../base/serial-queue.ts';
 import { precedesFaults, type Ran } from './lab.ts';

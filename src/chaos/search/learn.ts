@@ -129,7 +129,7 @@ function changeQualifiers(
       volumes,
     )}: ${remedy}`,
     ...(volumes.length > 0
-      ? ['  For a container, use run --rm with folders below $CLUSTERCTL_STATE_DIR, or list its entry there.']
+      ? ['  For a container, use docker run --rm with folders below $CLUSTERCTL_STATE_DIR, or list its entry there.']
       : []),
     `  To test on this data, set shareData: true for its entry in clusterctl.yaml, or ${ciRemedy}.`,
   ];

@@ -27,7 +27,9 @@ export function blockersOf(open: OpenWork, advice: TimeAdvice): readonly Qualifi
   return [
     ...qualifiersOf('essential-trial', ofEssentials),
     ...qualifiersOf('undecided-trial', [
-      ...(undecided.length === 0 ? [] : [`${counted(undecided.length, 'trial')} neither passed nor led to a finding`]),
+      ...(undecided.length === 0
+        ? []
+        : [`${counted(undecided.length, 'trial')} ${undecided.length === 1 ? 'was' : 'were'} inconclusive`]),
       ...(isEmpty && ofEssentials.length === 0 ? ['no trial has a verdict'] : []),
     ]),
   ];

@@ -53,7 +53,7 @@ export function neededRules(names: readonly string[]): NeededRules {
   return { envRules: 'compose', notes };
 }
 
-/** Says whether Compose's rules mend a line of the file, and which `others` of the file's variables those rules change. */
+/** `isMended`: the default rules refuse a line of the file. `others`: the variables to which Compose's rules give another value. */
 function comparison(usual: EnvFile, underCompose: EnvFile) {
   const { file, assignments, problems } = usual;
   const values = new Map(underCompose.assignments.map(({ line, value }) => [line, value]));

@@ -98,7 +98,7 @@ export interface FaultTools extends ProcessTools, LinkTools {
   leaderOf(names: readonly string[]): Promise<string | null>;
   /** Asks these members for their roles and terms now. A paused member keeps what it has reported last. */
   reports(names: readonly string[]): Promise<ReadonlyMap<string, Pick<MemberFacts, 'role' | 'term' | 'raftIndex'>>>;
-  /** Takes over links until this method is called with null. Fails once the run is closing. */
+  /** Opens and cuts these links, in place of those of the previous call. Null ends that. Fails once the run is closing. */
   steerLinks(links: SteeredLinks | null): Promise<Outcome>;
   /** Whether a `partition --only` is active and effective. */
   hasOnlyLinks(): boolean;

@@ -1,4 +1,4 @@
-/** A fault of a database is the move of this phase. This file chooses the faults, and turns them into steps. Pure. */
+/** Chooses the faults that a search tries on each database, and turns them into steps. Pure. */
 import { groupBy } from '../../../base/group-by.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { whyUnsupported } from '../../../faults/model/read-only-calls.ts';

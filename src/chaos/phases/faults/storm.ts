@@ -1,4 +1,9 @@
-/** Plans the storm on a Raft: short cuts and restarts that overlap each other and the elections, on slow links. Pure. */
+/**
+ * Plans the storm on a Raft: short cuts and restarts that overlap each other and the elections, on slow links. Pure.
+ *
+ * Each round isolates or restarts a random member. Times are multiples of the measured failover, so that a cut outlasts
+ * an election, and the next fault tends to begin during one.
+ */
 import { listed } from '../../../base/english.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { formatMs } from '../../../faults/model/words.ts';

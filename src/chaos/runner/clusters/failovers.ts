@@ -1,4 +1,10 @@
-/** Watches whether a cluster goes on without one member, for `until: failover` and `expect.failover`. */
+/**
+ * Watches whether a cluster goes on without one member, for `until: failover` and `expect.failover`.
+ *
+ * Another member must lead. A new client then writes there, because the planned clients may be stuck at the absent
+ * member, and another reads that key at the absent member. A standby that is ready may not be eligible yet, as with
+ * Patroni's `synchronous_mode`, so a step first waits for as long as the longest failover so far.
+ */
 
 import type { Result } from '../../../base/result.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';

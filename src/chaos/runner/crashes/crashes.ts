@@ -80,7 +80,7 @@ type CrashLogs = Pick<LogFiles, 'lastWords'> & Partial<Pick<LogFiles, 'lastLines
  * the exit.
  */
 const announcementMaxMs = 30_000;
-/** A signal to a whole job may reach a process this long before the run notices its own signal. */
+/** Ctrl-C signals the run and its processes at once, but a process may exit this long before the run handles the signal. */
 const signalSpreadMs = 1_000;
 const interruptSignals = ['SIGHUP', 'SIGINT', 'SIGTERM'] as const;
 

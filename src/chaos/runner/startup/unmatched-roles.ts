@@ -16,5 +16,5 @@ export function unmatchedRolesText(cluster: string, responses: ReadonlyMap<strin
         'and',
       )}`,
   );
-  return `no pattern of a role in clusters.${cluster} matches ${listed(clauses, 'or')}: a pattern must match a whole line`;
+  return `neither leader nor follower in clusters.${cluster} matches ${listed(clauses, 'or')}: a pattern must match a whole line`;
 }

@@ -9,7 +9,7 @@ import { bulkString } from './resp.ts';
 /** A marker is this prefix, followed by `write`, a `RoleQuestion`, or the number of a transaction. */
 export const markerPrefix = 'clusterctl-stale-primary-';
 
-/** The questions in a transaction, by their position. `MULTI` has position 0. */
+/** The commands of a transaction that ask for the server's role, by their index. `MULTI` has index 0. */
 export type Questions = ReadonlyMap<number, RoleQuestion>;
 
 /** The start of a request: its name, and its first arguments that are short enough to be keywords. */
