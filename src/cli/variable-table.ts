@@ -47,7 +47,7 @@ export const variableSections: readonly HelpSection[] = [
     title: 'Set for actions, and for the checks that follow them',
     rows: [
       ['CLUSTERCTL_ACTION', 'The name of the latest action'],
-      ['CLUSTERCTL_ACTION_ID', 'A number that is new each time an action runs'],
+      ['CLUSTERCTL_ACTION_ID', 'A number that is new each time an action runs, and in each attempt of an http probe'],
       ['CLUSTERCTL_ACTION_OUTCOME', 'succeeded or failed; none before an action has ended'],
       ['CLUSTERCTL_ACTION_SUCCESSES', 'How often the action has reported success since the stack started'],
       ['CLUSTERCTL_ACTION_FAILURES', 'How often it has reported failure'],

@@ -95,8 +95,8 @@ function probesCheck({ request: { scenario, progress, lingerMs }, probes }: Perf
   return {
     afterViolation: 'all',
     start() {
-      begin('run the probes for the first time');
-      return probes.start(lingerMs);
+      begin('wait for the first success of each probe');
+      return probes.start({ lingerMs, readyWithinMs: scenario.cluster.readyWithinMs });
     },
     judge() {
       begin('run the probes once more');

@@ -389,6 +389,7 @@ class ScenarioRun {
     this.#crashes.follow((report) => this.#onCrash(report));
     if (scenario.isFair && this.#isBaseline) await this.#run.relay?.calls.beginSteps();
     for (const check of this.#checkList) await check.start?.();
+    if (this.#probes.isLate) return this.#judgeLateProbes();
     await this.#disks.enter('steps');
     // A process may make its first call only for an action.
     if (scenario.steps[0]?.action.type !== 'action') await this.#untilStarted();
@@ -404,6 +405,12 @@ class ScenarioRun {
       return this.#check(inconclusive('cluster', 'the cluster was stopped from outside the scenario'));
     if (!healed.ok) this.#check(inconclusive('heal', healed.error));
     await this.#judge();
+  }
+
+  /** Without steps, only failures mean anything. */
+  async #judgeLateProbes(): Promise<void> {
+    for (const report of [...(await this.#probes.judgeAnswers()), ...(await this.#crashes.checks())])
+      if (report.outcome === 'failed') this.#check(report);
   }
 
   async #holdLastFault(): Promise<void> {

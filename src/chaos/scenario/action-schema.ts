@@ -26,17 +26,32 @@ export const atomicSchema = z.strictObject({
     .describe('Has no effect. Stored findings contain it'),
 });
 
+/** The request of an action or a probe. */
+export const requestKeys = {
+  http: z
+    .string({ error: httpError })
+    .regex(/^(?:(?!HEAD)[A-Z]+ +)?(?:https?:\/\/[^/\s]|\/)\S*$/, { error: httpError })
+    .describe('The method (default GET) and the URL'),
+  headers,
+  body: requestSchema.shape.body.refine((body) => !hasUnsafeInteger(body), {
+    error: 'an integer of 2^53 or more would lose digits: quote it, or write the whole body as a string',
+  }),
+};
+
+/** Reports keys of an action or a probe that do not go together. */
+export function refineRequest(
+  raw: Parameters<typeof refineCheck>[0] & { readonly body?: unknown },
+  context: z.RefinementCtx,
+): void {
+  refineCheck(raw, context);
+  if (raw.body !== undefined && raw.http === undefined)
+    context.addIssue({ code: 'custom', path: ['body'], message: 'this needs http' });
+}
+
 export const actionSchema = z
   .strictObject(
     {
-      http: z
-        .string({ error: httpError })
-        .regex(/^(?:(?!HEAD)[A-Z]+ +)?(?:https?:\/\/[^/\s]|\/)\S*$/, { error: httpError })
-        .describe('The method (default GET) and the URL'),
-      headers,
-      body: requestSchema.shape.body.refine((body) => !hasUnsafeInteger(body), {
-        error: 'an integer of 2^53 or more would lose digits: quote it, or write the whole body as a string',
-      }),
+      ...requestKeys,
       status: statusSchema.describe('With http: the status that means success (default: any below 400)'),
       contains,
       json,
@@ -60,11 +75,9 @@ export const actionSchema = z
   )
   .partial()
   .superRefine((raw, context) => {
-    refineCheck(raw, context);
+    refineRequest(raw, context);
     if ((raw.http === undefined) === ((raw.command ?? raw.exec) === undefined))
       context.addIssue({ code: 'custom', message: 'an action needs either http or command' });
-    if (raw.body !== undefined && raw.http === undefined)
-      context.addIssue({ code: 'custom', path: ['body'], message: 'this needs http' });
   });
 
 export type RawAction = z.output<typeof actionSchema>;

@@ -70,13 +70,18 @@ export function probeOf(name: string, raw: RawProbe): Probe {
       ...(regExpLiteral.test(raw.never) && { isInSlashes: true }),
     };
   const timing = toTiming(raw);
-  const [check = { type: 'ready', process: raw.ready ?? '', timing } as const] = scenarioChecks(raw);
+  // A URL alone is a check as in `expect`, which follows redirects and expects 200.
+  const isRequest = raw.body !== undefined || raw.http?.includes(' ') === true;
+  const [check = { type: 'ready', process: raw.ready ?? '', timing } as const] = isRequest
+    ? requestChecks(raw)
+    : scenarioChecks(raw);
   const defaults = check.type === 'exec' ? commandTiming : requestTiming;
   const limits = limitsOf(raw);
   return {
     type: 'polled',
     name,
     check,
+    ...(raw.status !== undefined && { hasStatus: true }),
     everyMs: timing.intervalMs ?? defaults.everyMs,
     timeoutMs: timing.timeoutMs ?? Math.max(defaults.timeoutMs, 2 * (limits.latency?.ms ?? 0)),
     limits,
@@ -88,6 +93,22 @@ export function probeOf(name: string, raw: RawProbe): Probe {
 /** In a scenario, a path alone is requested at the PORT of the application. */
 export function scenarioChecks(raw: RawCheck): readonly Check<string>[] {
   return toChecks(raw.http?.startsWith('/') ? { ...raw, http: `http://localhost:$PORT${raw.http}` } : raw);
+}
+
+/** Like `scenarioChecks`, but `http` may begin with a method, and have a `body`. A body that is no string is JSON. */
+export function requestChecks(raw: RawCheck & Pick<RawProbe, 'body'>): readonly Check<string>[] {
+  const { http, headers, body = '' } = raw;
+  const [url, method = 'GET'] = http?.split(/ +/).reverse() ?? [];
+  const content =
+    typeof body === 'string'
+      ? { request: { method, body } }
+      : {
+          request: { method, body: JSON.stringify(body) },
+          headers: { 'Content-Type': 'application/json', ...headers },
+        };
+  return scenarioChecks({ ...raw, http: url }).map((check) =>
+    check.type === 'http' ? { ...check, ...content } : check,
+  );
 }
 
 function limitsOf({ outage, good, latency }: RawProbe): ProbeLimits {

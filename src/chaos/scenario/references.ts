@@ -114,9 +114,19 @@ export function checksIn({ actions, probes, setup, steps, expect }: Scenario): r
  * action.
  */
 function checkComplaints({ check, path }: LocatedCheck, run: Scope): readonly Complaint[] {
-  if (check.type === 'http') return unknownVariables(Object.values(check.headers ?? {}).join(' '), path, run);
+  if (check.type === 'http')
+    return unknownVariables(
+      Object.values(check.headers ?? {}).join(' '),
+      path,
+      path[0] === 'probes' ? withAttemptId(run) : run,
+    );
   const variablesIn = (text: string) => run.variablesIn(text).filter((name) => name.startsWith('CLUSTERCTL_ACTION'));
   return check.type === 'exec' ? unknownVariables(check.command, path, { ...run, variablesIn }) : [];
+}
+
+/** Each attempt of an `http` probe has an id, also in a scenario without actions. */
+function withAttemptId(run: Scope): Scope {
+  return { ...run, variables: [...new Set([...run.variables, 'CLUSTERCTL_ACTION_ID'])] };
 }
 
 function probeReferences(probe: Probe, run: Scope): readonly Complaint[] {
@@ -124,7 +134,8 @@ function probeReferences(probe: Probe, run: Scope): readonly Complaint[] {
   if (probe.type === 'polled') {
     const { check } = probe;
     if (check.type === 'exec' || check.type === 'ready') return [];
-    return unknownVariables(targetOf(check), [...path, check.type === 'port' ? 'tcp' : 'http'], run);
+    if (check.type === 'port') return unknownVariables(targetOf(check), [...path, 'tcp'], run);
+    return unknownVariables(`${check.url} ${check.request?.body}`, [...path, 'http'], withAttemptId(run));
   }
   const { process } = probe;
   if (process === null) return [];

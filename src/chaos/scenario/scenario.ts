@@ -190,6 +190,8 @@ export interface PolledProbe {
   readonly type: 'polled';
   readonly name: string;
   readonly check: Check<string> | ReadyReference;
+  /** As for an action. It matters only if the check has a `request`. */
+  readonly hasStatus?: boolean;
   /** The time from the start of one attempt to the next. Attempts never overlap. */
   readonly everyMs: number;
   readonly timeoutMs: number;

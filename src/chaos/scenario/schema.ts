@@ -19,7 +19,7 @@ import {
 } from '../../supervisor/ready/check-schema.ts';
 import { readyCheckSchema } from '../../supervisor/ready/setting-schema.ts';
 import { readKeys } from '../load/chosen-writes.ts';
-import { actionSchema, atomicSchema } from './action-schema.ts';
+import { actionSchema, atomicSchema, refineRequest, requestKeys } from './action-schema.ts';
 import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { parseMemberState, stateForms } from './member-state.ts';
 import { namedRoles } from './names.ts';
@@ -414,7 +414,9 @@ const clusterSchema = z.strictObject(
       .describe(
         'Without the tap: whether declared clusters bypass the relay, and get no link faults (default: after two failed starts)',
       ),
-    readyWithin: duration('How long members and processes may take to be ready (default 1m)').optional(),
+    readyWithin: duration(
+      'How long members and processes may take to be ready, and then probes to succeed (default 1m)',
+    ).optional(),
   },
   { error: 'expected a cluster, as in { members: 3 }' },
 );
@@ -456,6 +458,10 @@ const probeSchema = z
   .strictObject(
     {
       ...check,
+      ...requestKeys,
+      status: check.status.describe(
+        'With http: the expected status (default 200; with a method or a body, any below 400)',
+      ),
       ready: words('A process whose ready check must pass, in its environment', 'expected the name of a process'),
       never: z
         .string({ error: patternError })
@@ -483,7 +489,7 @@ const probeSchema = z
     { error: 'expected a probe, as in { http: http://localhost:$PORT/health, outage: < 3s }' },
   )
   .partial()
-  .superRefine(refineCheck);
+  .superRefine(refineRequest);
 
 const probeName = z
   .string()

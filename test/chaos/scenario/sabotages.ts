@@ -227,6 +227,6 @@ export const settings = {
     'repeat',
     'expect',
   ],
-  probe: ['headers', 'interval', 'every'],
+  probe: ['headers', 'body', 'interval', 'every'],
   expect: ['headers', 'interval', 'every', 'allow'],
 };

@@ -184,7 +184,7 @@ steps: [{ run: test -e asked }]`;
 
   it('begins the last lines with the process that a failed probe has asked', async () => {
     write('Procfile.noisy', ['a', 'b', 'c', 'web'].map((name) => `${name}: echo ${name}; exec sleep 1000`).join('\n'));
-    const text = `cluster: { procfile: Procfile.noisy }
+    const text = `cluster: { procfile: Procfile.noisy, readyWithin: 3s }
 probes: { page: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/" } }
 steps: [{ run: "true" }]`;
     const run = chaos('run', write('noisy.yaml', text), '--report', 'noisy');

@@ -102,7 +102,7 @@ settle: 0s`,
 
   it.for([
     ['a step', 'steps: [{ run: "echo lost; false; true" }]'],
-    ['a check', 'probes: { audit: { exec: "echo lost; false; true" } }\nsteps: [{ wait: 1ms }]'],
+    ['a check', 'probes: { audit: { exec: "echo lost; false; true", invariant: true } }\nsteps: [{ wait: 1ms }]'],
     ['an action', 'actions: { buy: { exec: "echo lost; false; true" } }\nsteps: [{ action: buy }]'],
   ])('%s stops at its first failed command', async ([, scenario], context) => {
     const { run } = scenarioFolder(context, { Procfile: 'web: exec sleep 1000' }, `settle: 0s\n${scenario}`);

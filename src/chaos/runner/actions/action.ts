@@ -149,7 +149,7 @@ export class ScenarioAction {
         timeoutMs,
         signal: context.interrupted,
         start,
-        acceptsStatus: (status) => !plan.hasStatus && status < 400,
+        hasStatus: plan.hasStatus,
       }));
     if (result.type === 'passed') {
       this.successes++;

@@ -17,7 +17,9 @@ export interface TimedAttempt {
   readonly result: AttemptResult;
 }
 
-interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus' | 'variable'> {
+interface AttemptOptions extends Pick<AttemptContext, 'variable'> {
+  /** Unless the scenario gives a `status`, the `request` of an action or a probe succeeds with any status below 400. */
+  readonly hasStatus?: boolean | undefined;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   start(command: string): Program;
@@ -27,7 +29,7 @@ interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus' | 'variabl
 export async function timedAttempt(
   written: Check<string | number>,
   context: Pick<StepContext, 'clock' | 'expand' | 'end' | 'variable'> & Partial<Pick<StepContext, 'admits'>>,
-  { timeoutMs, signal, start, ...options }: AttemptOptions,
+  { timeoutMs, signal, start, hasStatus = false, ...options }: AttemptOptions,
 ): Promise<TimedAttempt> {
   const check = expandCheck(written, context);
   const { variable } = context;
@@ -49,6 +51,7 @@ export async function timedAttempt(
   const result = await attempt(check, {
     variable,
     ...options,
+    acceptsStatus: (status) => check.type === 'http' && check.request !== undefined && !hasStatus && status < 400,
     timeoutMs,
     signal,
     run,

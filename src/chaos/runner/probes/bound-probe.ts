@@ -1,6 +1,8 @@
 /** Binds a probe to a run: resolves `ready: NAME`, and finds the ports that the probe checks. */
 
+import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
+import { expand } from '../../../base/expand.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
 import { type Check, isEventCheck, targetOf } from '../../../supervisor/ready/check.ts';
@@ -21,12 +23,30 @@ export interface BoundProbe extends Omit<PolledProbe, 'check'> {
   attempt(signal: AbortSignal): Promise<TimedAttempt>;
 }
 
+/**
+ * All probes share one counter. Its ids have nine digits too, but lie above those of actions, so that the write of a
+ * probe is never taken for that of an execution.
+ */
+let lastId = randomInt(910_000_000, 990_000_000);
+
 export function bindProbe(probe: PolledProbe, context: ProbeContext, specs: readonly ProcessSpec[] = []): BoundProbe {
-  const { name, check, timeoutMs } = probe;
+  const { name, check, timeoutMs, hasStatus } = probe;
   if (check.type === 'ready') return bindReadyProbe(probe, check, context, specs);
   const start = (command: string) => context.startAppending(command, `probe-${name}`);
-  const attempt = (signal: AbortSignal) => timedAttempt(check, context, { timeoutMs, signal, start });
+  const attempt = (signal: AbortSignal) =>
+    timedAttempt(check, check.type === 'http' ? withNewId(context) : context, { timeoutMs, signal, start, hasStatus });
   return { ...probe, check, ports: portsOf(check, context), attempt };
+}
+
+function withNewId(context: ProbeContext): Omit<ProbeContext, 'startAppending'> {
+  const id = String(++lastId);
+  const own = (name: string) => (name === 'CLUSTERCTL_ACTION_ID' ? id : undefined);
+  return {
+    clock: context.clock,
+    expand: (text) => context.expand(expand(text, own)),
+    variable: (name) => own(name) ?? context.variable(name),
+    end: (program) => context.end(program),
+  };
 }
 
 function bindReadyProbe(

@@ -1,8 +1,9 @@
 /** Polls one probe while a scenario runs. */
 
 import { messageOf } from '../../../base/thrown.ts';
-import { unavailableExitCode } from '../../../supervisor/ready/check.ts';
-import type { Conclusion, FaultPeriod, ProbeResult } from '../../result/result.ts';
+import { durationText } from '../../../supervisor/observe/event-text.ts';
+import { type AttemptFailure, unavailableExitCode } from '../../../supervisor/ready/check.ts';
+import type { Conclusion, FaultPeriod, ProbeResult, Span } from '../../result/result.ts';
 import type { PolledProbe } from '../../scenario/scenario.ts';
 import { IdleGate } from '../context/idle-gate.ts';
 import { type ExcuseContext, excuseMissedProgress } from '../context/missed-progress.ts';
@@ -17,7 +18,7 @@ import { type Attempt, ProbeTally } from './probe-tally.ts';
 
 /** How long an outage may last beyond the end of the run if `good` is the only limit on the outage. */
 const lastOutageMs = 10_000;
-/** The verdict waits for such an outage, so an infrequent probe is then polled at least this often. */
+/** The verdict waits for such an outage, as the steps do for the first success, so an infrequent probe is then polled at least this often. */
 const lastEveryMaxMs = 1_000;
 /** A fault that cannot be healed would excuse a probe for ever. */
 const excusedMaxMs = 60_000;
@@ -43,10 +44,20 @@ export interface PollOptions {
   /** Whether `latency` applies to a failed attempt that began at this time. */
   readonly isUnderCut?: (askedMs: number) => boolean;
   readonly faults?: () => readonly FaultPeriod[];
+  /** If present, the attempts before the first success do not count. */
+  readonly startup?: ProbeStartup | undefined;
   /** Called after each attempt, with the attempt's start time if the attempt succeeded. */
   readonly onAttempt?: (goodMs: number | null, isViolated: boolean) => void;
   /** Called after each attempt, with whether the current outage has exceeded the probe's limit by `lingerMinMs`. */
   readonly onOutage?: (staysDown: boolean) => void;
+}
+
+export interface ProbeStartup {
+  readonly withinMs: number;
+  /** Once this is false, as for a process that is not started, every attempt counts. */
+  canSucceed(): boolean;
+  /** The time is up. The polling ends, and the probe has failed. */
+  onLate(): void;
 }
 
 export interface ProbeReport {
@@ -70,6 +81,7 @@ export async function pollProbe(
     excuse,
     isUnderCut = () => false,
     faults = () => [],
+    startup,
     onAttempt,
     onOutage,
   }: PollOptions,
@@ -84,6 +96,7 @@ export async function pollProbe(
   const fromMs = clock.monotonicMs();
   let lingerEndMs = 0;
   let successes = 0;
+  let isStarting = true;
   let endMs: number | null = null;
   let cutShort: string | null = 'the run ended early';
   try {
@@ -91,6 +104,17 @@ export async function pollProbe(
       if (ending.aborted) endMs ??= clock.monotonicMs();
       const timed = { isSettling: isSettling(), ...(await idleGate.attempt(() => probe.attempt(interrupted))) };
       if (interrupted.aborted) break;
+      const isViolation = probe.isInvariant === true && timed.result.type === 'wrong';
+      isStarting &&= timed.result.type !== 'passed' && !isViolation && !ending.aborted;
+      isStarting &&= startup?.canSucceed() === true;
+      if (isStarting && startup !== undefined && timed.result.type !== 'passed') {
+        if (stalls.runningMs() - stalls.runningMs(fromMs) < startup.withinMs) {
+          await pause(Math.min(everyMs, lastEveryMaxMs), ending, clock);
+          continue;
+        }
+        startup.onLate();
+        return lateReport(name, { fromMs, toMs: timed.answeredMs }, startup.withinMs, timed.result);
+      }
       const attempt: Attempt = { ...timed, isUnderCut: isUnderCut(timed.askedMs) };
       observed.add(attempt);
       gaps.add(attempt);
@@ -139,6 +163,14 @@ export async function pollProbe(
   return {
     result,
     verdict: { outcome: 'inconclusive', code: 'ended-early', detail: `${cutShort}; ${verdict.detail}` },
+  };
+}
+
+function lateReport(name: string, when: Span, withinMs: number, failure: AttemptFailure): ProbeReport {
+  const detail = `no success within ${durationText(withinMs)}, so no step has begun: ${failure.message} (cluster.readyWithin sets the limit)`;
+  return {
+    result: { name, ...when, bad: [when] },
+    verdict: { outcome: 'failed', code: 'outage', detail, when, failure },
   };
 }
 

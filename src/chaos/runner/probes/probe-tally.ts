@@ -189,9 +189,7 @@ export class ProbeTally {
       (problem) => problem !== null,
     );
     if (problems.length > 0) {
-      const hint = this.#failedAtOnce
-        ? ['even the first attempt failed, before any step: does the process have a ready check?']
-        : [];
+      const hint = this.#failedAtOnce ? ['the probe already failed before the first step'] : [];
       return { outcome: 'failed', detail: [...problems, ...hint].join('; '), ...this.#cause() };
     }
     const { all, good, excused } = this.responses;

@@ -15,7 +15,7 @@ import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts'
 import { outageEndedByHeal, whileProbeCanRecover } from './ended-by-heal.ts';
 import { type FollowedFaults, followFaults } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
-import { type ProbeReport, pollProbe } from './polled-probe.ts';
+import { type ProbeReport, type ProbeStartup, pollProbe } from './polled-probe.ts';
 import { ProbeRecovery } from './probe-recovery.ts';
 import { comebackMs } from './probe-tally.ts';
 import { isStuckSince, type StuckPool, stuckPoolOf, stuckWatchMs, withStuckPool } from './stuck-pool.ts';
@@ -41,6 +41,11 @@ type ProbesContext = ProbeContext &
     | 'admits'
   > & { readonly run: ObservedRun & Pick<Run, 'listen' | 'allUnfinished'> };
 
+interface StartOptions {
+  readonly lingerMs?: number | undefined;
+  readonly readyWithinMs?: number;
+}
+
 export class Probes {
   readonly #context: ProbesContext;
   readonly #startMs: number;
@@ -58,6 +63,7 @@ export class Probes {
   #failed: readonly BoundProbe[] = [];
   #hasStarted = false;
   #isSettling = false;
+  #isLate = false;
 
   /**
    * Begins to read the output of the processes, so that a line counts even if the line is printed during the processes'
@@ -117,8 +123,16 @@ export class Probes {
     return this.#watches.some((watch) => watch.reads(process));
   }
 
-  /** Starts polling. Resolves after each probe's first attempt, which is the baseline without faults. */
-  async start(lingerMs = 0): Promise<void> {
+  /** Whether a probe has had no success within `readyWithinMs`. No step may begin then. */
+  get isLate(): boolean {
+    return this.#isLate;
+  }
+
+  /**
+   * Starts polling. Resolves after each probe's first success, which is the baseline without faults, or after
+   * `readyWithinMs`. Without that option, or if a probe cannot succeed yet, its first attempt is the baseline.
+   */
+  async start({ lingerMs = 0, readyWithinMs }: StartOptions = {}): Promise<void> {
     const { interrupted } = this.#context;
     this.#hasStarted = true;
     this.#context.gapSources.push((heal) => this.#gapsBefore(heal));
@@ -153,6 +167,7 @@ export class Probes {
         const polled = pollProbe({ ...probe, attempt }, context, {
           ...options,
           ...fairness,
+          startup: readyWithinMs === undefined ? undefined : this.#startupOf(probe, readyWithinMs),
           onAttempt,
           onOutage,
         }).finally(() => {
@@ -162,6 +177,20 @@ export class Probes {
         this.#polls.push(polled.then((report) => withSuccessor(report, fairness)));
       });
     await Promise.all(this.#polled.map(askOnce));
+  }
+
+  /** A ready check has succeeded already. A fault of the setup may be active until a step heals it. */
+  #startupOf(probe: BoundProbe, withinMs: number): ProbeStartup | undefined {
+    const { run } = this.#context;
+    if (probe.process !== undefined || run.faults.faults().length > 0) return undefined;
+    const names = this.#processesOf(probe);
+    return {
+      withinMs,
+      canSucceed: () => !run.supervisor.processes.some(({ spec, isDown }) => isDown && names.includes(spec.name)),
+      onLate: () => {
+        this.#isLate = true;
+      },
+    };
   }
 
   #gapsBefore({ lastFaultMs, isNeedless }: PendingHeal): readonly AwaitedGap[] {
@@ -224,6 +253,8 @@ export class Probes {
   #withHealClause(report: ProbeReport, probe: BoundProbe | undefined): ProbeReport {
     const { run, faults, metExpectations, recoveriesMs, isFromSearch } = this.#context;
     if (isFromSearch || !probe || report.verdict.outcome !== 'passed' || !report.gaps?.length) return report;
+    // An `expect` sends a GET, whose success says nothing about another request to that URL.
+    const target = probe.check.type === 'http' && probe.check.request !== undefined ? null : targetOf(probe.check);
     const clause = outageEndedByHeal(probe, report.gaps, {
       records: faults.timeline.records,
       topology: topologyOf(run),
@@ -231,7 +262,7 @@ export class Probes {
       expectedMs: [
         ...recoveriesMs,
         ...(this.#recoveries.get(probe.name)?.recoveriesMs ?? []),
-        ...metExpectations.flatMap(({ subject, atMs }) => (subject === targetOf(probe.check) ? atMs : [])),
+        ...metExpectations.flatMap(({ subject, atMs }) => (subject === target ? atMs : [])),
       ].sort((a, b) => a - b),
     });
     return { ...report, verdict: { ...report.verdict, detail: withClause(report.verdict.detail, [clause]) } };

@@ -41,7 +41,11 @@ describe('the verdict on a probe', () => {
     ['', {}, 'inconclusive: no attempt was made'],
     ['...', {}, 'passed: 3 of 3 answers were good'],
     ['.x.', {}, 'failed: 1 of 3 attempts failed, the first at 0.1 s: refused'],
-    ['x.', {}, 'failed: 1 of 2 attempts failed, the first at 0 s: refused; even the first attempt failed'],
+    [
+      'x.',
+      {},
+      'failed: 1 of 2 attempts failed, the first at 0 s: refused; the probe already failed before the first step',
+    ],
     ['.xx.xx.', { outageMs: 210 }, 'passed: 3 of 7 answers were good; the longest outage lasted 210 ms'],
     ['.x.xx.', { outageMs: 209 }, 'failed: down for 210 ms, more than 209 ms, from 0.3 s: refused'],
     ['.hs.', { outageMs: 3_000 }, 'failed: down for 3.5 s, more than 3 s, from 0.1 s: no answer'],

@@ -1,0 +1,50 @@
+/** Probes that write, and the wait for their first success. */
+import { describe, expect, it, type TestContext } from 'vitest';
+import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
+import { chaosProject } from './project.ts';
+
+/** Responds with 503 to the first REFUSED requests, then with 201 to a POST of a new id, and else with 409. */
+const web = `const ids = new Set();
+let requests = 0;
+require('http').createServer(async (request, response) => {
+  const { id } = JSON.parse((await request.toArray()).join(''));
+  if (++requests <= Number(process.env.REFUSED)) return response.writeHead(503).end();
+  const isNew = request.method === 'POST' && request.headers['x-id'] === id && /^\\d{9}$/.test(id) && !ids.has(id);
+  ids.add(id);
+  response.writeHead(isNew ? 201 : 409).end(id);
+}).listen(process.env.PORT, '127.0.0.1');`;
+
+const probes = `probes:
+  order:
+    http: POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/orders
+    headers: { X-Id: $CLUSTERCTL_ACTION_ID }
+    body: { id: $CLUSTERCTL_ACTION_ID }
+    contains: $CLUSTERCTL_ACTION_ID
+    timeout: 30s`;
+
+async function run(context: TestContext, readyWithin: string, refused: number, code: number): Promise<ScenarioResult> {
+  const files = {
+    Procfile: 'web: node web.cjs\n',
+    'web.cjs': web,
+    's.yaml': `cluster: { procfile: Procfile, readyWithin: ${readyWithin} }\n${probes}\nsettle: 0s\nsteps: [{ wait: 500ms }]`,
+  };
+  const started = chaosProject(context, files, { REFUSED: String(refused) }).start('run s.yaml --json');
+  expect((await started.ended).code, `${started.stdout}${started.stderr}`).toBe(code);
+  return JSON.parse(String(started.stdout)).scenarios[0];
+}
+
+describe.concurrent('a probe', () => {
+  it('writes with a new id in each attempt, and is judged from its first success on', async (context) => {
+    const { probes: [probe] = [] } = await run(context, '1m', 5, 0);
+    expect(probe?.bad).toEqual([]);
+    expect(probe?.responses?.good).toBeGreaterThan(1);
+  });
+
+  it('fails, and no step begins, if it does not succeed within readyWithin', async (context) => {
+    const { steps, checks } = await run(context, '3s', 1e9, 1);
+    expect(steps).toEqual([]);
+    expect(checks).toMatchObject([
+      { kind: 'probe', outcome: 'failed', detail: expect.stringMatching(/^no success within 3 s, .*readyWithin/) },
+    ]);
+  });
+});
