@@ -93,7 +93,7 @@ function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult, 'fault
   if (when === undefined) return faults.map(({ command }) => `in a run with fault ${command}`);
   const begun = faults.filter(({ fromMs }) => fromMs <= when.toMs);
   const relative = (ms: number) =>
-    `${durationText(Math.abs(when.fromMs - ms))} ${ms <= when.fromMs ? 'before' : 'into it'}`;
+    `${durationText(Math.abs(when.fromMs - ms))} ${ms <= when.fromMs ? 'before the failure' : 'after the start of the failure'}`;
   const active = begun.filter(({ toMs }) => toMs >= when.fromMs);
   if (active.length > 0)
     return active.map(({ command, fromMs }) => `during fault ${command}, which began ${relative(fromMs)}`);

@@ -91,7 +91,7 @@ ${load === null ? null : html`<p class="note">Each point of a chart stands for $
     : null
 }
 ${section('checks', 'Checks', checkTable(checks))}
-${excused.length === 0 ? null : section('excused', 'Excused wrong answers', html`<pre>${excused.join('\n')}</pre>`)}
+${excused.length === 0 ? null : section('excused', 'Tolerated failures of probes', html`<pre>${excused.join('\n')}</pre>`)}
 ${result.steps.length === 0 ? null : section('steps', 'Steps', stepTable([...result.steps, ...finalHeal(result)], startMs))}
 ${story === null || story.faults.length === 0 || result.steps.length > 0 ? null : section('faults', 'Faults', faultTable(story.faults, startMs))}
 ${elections.length === 0 ? null : section('elections', 'Elections', electionList(elections, Date.parse(result.startedAt)))}

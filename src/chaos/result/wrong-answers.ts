@@ -34,7 +34,7 @@ export function wrongAnswerLines(
 ): readonly string[] {
   return probes.flatMap(({ name, excused }) => {
     if (excused === undefined) return [];
-    const heading = `probe ${name}: ${counted(excused.count, 'wrong answer')} excused; set invariant: true to fail on any`;
+    const heading = `probe ${name}: ${counted(excused.count, 'failed attempt')} tolerated, during a fault or within the probe's limits; set invariant: true if such a response is a bug`;
     return [heading, ...excused.examples.map((example) => `    ${wrongAnswerText(example)}`)];
   });
 }

@@ -171,5 +171,7 @@ export function cutOffSentences<Move>(
   namesMax: number,
 ): readonly string[] {
   const names = entries.filter(isUnchecked).map(({ trial }) => `"${wordsOf(trial)}"`);
-  return names.length === 0 ? [] : [`Survived, and only the final checks are missing: ${firstOf(names, namesMax)}.`];
+  return names.length === 0
+    ? []
+    : [`No failure so far, but the search ended before the final checks of ${firstOf(names, namesMax)}.`];
 }

@@ -166,10 +166,10 @@ export function rateText({ failures, runs, repeated }: Finding): string {
   return `${failures} of ${runs}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
 }
 
-/** Says how much was tried, as in "40 of 122 trials tried, 5 of 5 essential". */
+/** Says how much was tried, as in "40 of 122 trials tried, including 5 of the 5 that a pass requires". */
 export function extentText({ planned, tried, essential, essentialTried, sequences }: Extent): string {
   const steered = sequences === undefined ? '' : `, ${sequencesText(sequences)}`;
-  return `${tried} of ${counted(planned, 'trial')} tried, ${essentialTried} of ${essential} essential${steered}`;
+  return `${tried} of ${counted(planned, 'trial')} tried, including ${essentialTried} of the ${essential} that a pass requires${steered}`;
 }
 
 export function sequencesText({ planned, reached }: NonNullable<Extent['sequences']>): string {

@@ -172,6 +172,6 @@ it('names the trials that had run when the time ended in the middle of their sta
     detail: expect.stringContaining('before the final checks'),
   });
   expect(summaryLines).toContainEqual(
-    expect.stringMatching(/^Survived, and only the final checks are missing: "kill leader/),
+    expect.stringMatching(/^No failure so far, but the search ended before the final checks of "kill leader/),
   );
 });

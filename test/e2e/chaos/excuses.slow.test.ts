@@ -49,7 +49,7 @@ describe.concurrent('a run', { timeout: 180_000 }, () => {
     const output = await chaos('run a.yaml --junit junit.xml', 1);
     expect(output).toMatch(/failed +probe strict: \d+ of \d+ answers were wrong/);
     expect(output).toMatch(/passed +probe honest: [^[]*$/m);
-    expect(output).toMatch(/probe lax: \d+ wrong answers excused; set invariant: true.*\n.*"bob"/);
+    expect(output).toMatch(/probe lax: \d+ failed attempts tolerated, .*; set invariant: true.*\n.*"bob"/);
     expect(output).toMatch(/inconclusive +probe rare: too little evidence: no attempts during kill db/);
     expect(read('junit.xml')).toMatch(/passed probe honest: .*good answers: \d+ before/);
   });

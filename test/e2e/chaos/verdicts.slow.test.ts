@@ -53,7 +53,7 @@ describe.concurrent('a process', () => {
     const Procfile = `${db}worker: ${untilThere('healed')}; sleep 1; exit 7`;
     const steps = 'settle: 30s\nsteps: [{ fault: pause db }, { fault: heal --all }, { run: touch healed }]';
     expect(await scenarioFolder(test, { Procfile }, steps).run()).toMatch(
-      /Cause: process worker: .*code 7.*\n +after fault pause db, which began .* before and ended .* before\nexit 1$/,
+      /Cause: process worker: .*code 7.*\n +after fault pause db, which began .* before the failure and ended .* before the failure\nexit 1$/,
     );
   });
 

@@ -94,7 +94,7 @@ function summarySentences(all: readonly FaultEntry[], namesMax: number): readonl
   const untried = [...verbsOf(all)].filter((verb) => !tried.has(verb)).sort();
   const plain = run.filter(({ trial }) => trial.some((move) => move.type !== 'fault' && move.hasPlainKills)).length;
   return [
-    `Tried ${sharesText(entries)}${inconclusiveClause(entries)}.`,
+    ...(entries.length === 0 ? [] : [`Tried ${sharesText(entries)}${inconclusiveClause(entries)}.`]),
     ...cutOffSentences(entries, trialWords, namesMax),
     ...(plain === 0
       ? []

@@ -244,10 +244,9 @@ export class ProbeTally {
 
   #comebackProblem(outage: Outage): string {
     const limitMs = this.#probe.limits.outageMs ?? comebackMs;
-    const time = durationText(lengthOf(outage));
-    const limit = `limit ${durationText(limitMs)}, counted from ${this.#begin(outage)}`;
-    if (outage !== this.#open) return `back after ${time}, ${limit}`;
-    return `${this.staysDown ? 'never came back in' : 'not back after'} ${time}, ${limit}`;
+    const state = outage !== this.#open ? 'back too late' : this.staysDown ? 'never came back' : 'not back yet';
+    const time = `down for ${durationText(lengthOf(outage))} after the fault (limit ${durationText(limitMs)})`;
+    return `${state}: ${time}, from ${clockText(outage.fromMs - this.#startMs)} into the run: ${this.#failureText(outage)}`;
   }
 
   /** Whether the current outage has lasted so far beyond its limit that the probe is not expected back. */
@@ -280,9 +279,13 @@ export class ProbeTally {
   }
 
   #begin(outage: Outage): string {
+    return `${clockText(outage.fromMs - this.#startMs)}: ${this.#failureText(outage)}`;
+  }
+
+  #failureText(outage: Outage): string {
     const [first, lasting] = [outage.failure, this.#lastingFailure(outage)];
     const earlier = isAlike(first, lasting) ? '' : ` (at first: ${first.message})`;
-    return `${clockText(outage.fromMs - this.#startMs)}: ${lasting.message}${earlier}`;
+    return `${lasting.message}${earlier}`;
   }
 
   /** The first error of an outage is often just the error of a restart. */

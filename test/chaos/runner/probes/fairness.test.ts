@@ -109,9 +109,9 @@ describe('a probe in a fair scenario', () => {
   });
 
   it.each([
-    [{ ...bad(5_400), result: good }, 'back after 5.4 s, limit 5 s', 5_400],
-    [bad(5_400), 'not back after 5.4 s, limit 5 s', undefined],
-    [bad(11_000), 'never came back in 11 s, limit 5 s', undefined],
+    [{ ...bad(5_400), result: good }, 'back too late: down for 5.4 s after the fault (limit 5 s)', 5_400],
+    [bad(5_400), 'not back yet: down for 5.4 s after the fault (limit 5 s)', undefined],
+    [bad(11_000), 'never came back: down for 11 s after the fault (limit 5 s), from 0 s into the run: ', undefined],
   ])('distinguishes a late recovery from no recovery (%#)', (last, text, backAfterMs) => {
     const tally = new ProbeTally({ everyMs: 100, limits: { outageMs: 5_000, goodPercent: null, latency: null } }, 0);
     tally.add({ ...bad(5_100), askedMs: 0, isOverdue: true });
