@@ -5,17 +5,25 @@ import { freePorts } from '../../support/ports.ts';
 import { programOnPath } from '../../support/real-etcd.ts';
 import { chaosProject } from './project.ts';
 
-/** Keeps one connection, and connects again for the first request after a reset. With HALF, every second request succeeds without that connection. */
+/**
+ * Keeps one connection, and connects again for the first request after a reset. With HALF, every second request succeeds
+ * without that connection. A request that meets the reset must fail: if it hung, the probe's timeout would outlast the fault.
+ */
 const web = `let socket = null;
 const connect = () => {
   const own = require('net').connect(process.env.CLUSTERCTL_PORT_CACHE, '127.0.0.1');
   return own.on('error', () => {}).on('close', () => socket === own && (socket = null));
 };
-const write = (done) => (socket ??= connect()).once('data', (data) => {
-  const isRefused = String(data).startsWith('-READONLY');
-  if (isRefused && process.env.MENDED) socket.destroy();
-  done(isRefused ? 500 : 200);
-}).write('*2\\r\\n$4\\r\\nincr\\r\\n$1\\r\\nn\\r\\n');
+const write = (done) => {
+  const own = (socket ??= connect());
+  const fail = () => done(500);
+  own.once('close', fail).once('data', (data) => {
+    own.off('close', fail);
+    const isRefused = String(data).startsWith('-READONLY');
+    if (isRefused && process.env.MENDED) own.destroy();
+    done(isRefused ? 500 : 200);
+  }).write('*2\\r\\n$4\\r\\nincr\\r\\n$1\\r\\nn\\r\\n');
+};
 let requests = 0;
 const serve = (done) => (process.env.HALF && ++requests % 2 ? done(200) : write(done));
 const server = require('http').createServer((_, response) => serve((status) => response.writeHead(status).end()));
