@@ -64,8 +64,8 @@ explore: { only: [call --lose-response] }`,
   it('of a scenario is not in the evidence of a failed run', async (test) => {
     const url = `http://ann:${marker}@127.0.0.1:$CLUSTERCTL_PORT_WEB/`;
     const scenario = `cluster: { procfile: Procfile, members: 1, auth: { password: ${marker} } }
-probes: { page: { http: "${url}" } }
-steps: [{ run: "true postgres://ann:${marker}@localhost/db" }, { fault: kill web, for: 1s }]
+probes: { page: { http: "${url}", status: 204, invariant: true } }
+steps: [{ run: "true postgres://ann:${marker}@localhost/db" }]
 expect: { http: { "${url}": 200 } }`;
     const { chaos, folder } = chaosProject(test, { ...application, 'a.yaml': scenario });
     const output = await chaos('run a.yaml --report out', 1);
