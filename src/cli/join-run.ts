@@ -1,6 +1,9 @@
 /** Opens the dashboard on the run of another process. Leaving the dashboard stops nothing. */
+import { existsSync } from 'node:fs';
 import { err, ok } from '../base/result.ts';
 import { connectDashboard, type DashboardConnection } from '../supervisor/control/dashboard-client.ts';
+import { readOrigins } from '../supervisor/control/origin.ts';
+import type { AnyRequest } from '../supervisor/control/protocol.ts';
 import { readUnfinished } from '../supervisor/history/unfinished.ts';
 import { withLeaveKey } from '../ui/input/keymap.ts';
 import { commandText, type DashboardSource, type LogHistory } from '../ui/source.ts';
@@ -81,6 +84,7 @@ function watchSilence(connection: DashboardConnection, listener: (isSilent: bool
 function dashboardSource(target: ControlTarget, connection: DashboardConnection): DashboardSource {
   const { setup, observation, terminals, closed } = connection;
   const { status } = target;
+  const ask = (request: AnyRequest) => askTarget(atCurrentSocket(target), request);
   return {
     title: nearby(status.source),
     named: wordsNaming(setup.source),
@@ -96,21 +100,30 @@ function dashboardSource(target: ControlTarget, connection: DashboardConnection)
       writePrefix: setup.writePrefix,
       observation,
       async endpoints() {
-        const reply = await askTarget(target, { command: 'status', names: [] });
+        const reply = await ask({ command: 'status', names: [] });
         return reply.ok ? reply.status.processes : [];
       },
     }),
     async scanPorts(name) {
-      const reply = await askTarget(target, { command: 'ports' });
+      const reply = await ask({ command: 'ports' });
       return reply.ok ? reply.status.processes.find((process) => process.name === name)?.listening : undefined;
     },
     async act(action) {
       const request = action.fault ? ok({ command: 'fault', fault: action.fault } as const) : requestOf(action.words);
-      const reply = request.ok ? await askTarget(target, request.value) : request;
+      const reply = request.ok ? await ask(request.value) : request;
       if (!reply.ok) return reply;
       return reply.fault === undefined ? resultOf(reply.warnings ?? [], reply.notes ?? []) : ok(reply.fault.text);
     },
   };
+}
+
+/** A run whose folder is renamed gets another socket, and another checkout may take the old one. */
+function atCurrentSocket(target: ControlTarget): ControlTarget {
+  if (typeof target.address !== 'string') return target;
+  const sockets = readOrigins().flatMap(({ pid, socket }) => (pid === target.status.pid ? socket : []));
+  // The note of an ended run may have the same pid.
+  const address = sockets.includes(target.address) ? undefined : sockets.find((socket) => existsSync(socket));
+  return address === undefined ? target : { ...target, address };
 }
 
 function historyIn(folder: string, { observation }: DashboardConnection): LogHistory {

@@ -37,6 +37,8 @@ export interface RunHere {
   readonly task: RunTask | null;
   /** Gets the errors and warnings of the run. */
   readonly report: Report;
+  /** Called before any process starts. */
+  onOpened?(run: Run): void;
   /** Returns what shows the run. `dashboard` comes from `clusterctl.yaml`. */
   screenFor(dashboard: DashboardConfig): Promise<Result<RunScreen, string>>;
 }
@@ -47,7 +49,7 @@ const flushTimeoutMs = 1_000;
 const readerTimeoutMs = 30_000;
 
 /** Resolves to the exit code when nothing of the run is alive any more. */
-export async function runHere({ options, flags, task, report, screenFor }: RunHere): Promise<number> {
+export async function runHere({ options, flags, task, report, onOpened, screenFor }: RunHere): Promise<number> {
   const reader = { report, checkKeys: keyProblems };
   const read = await planRun(options, reader);
   const plan = read.ok ? await withAutoPorts(read.value, reader) : read;
@@ -65,6 +67,7 @@ export async function runHere({ options, flags, task, report, screenFor }: RunHe
     return exitCode[opened.error];
   }
   const run = opened.value;
+  onOpened?.(run);
   output.onClosed = (error) => {
     if (isFull(error)) report(qualifier('other-command', `cannot write to standard output: ${messageOf(error)}`));
     else run.stop();

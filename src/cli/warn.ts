@@ -3,13 +3,30 @@
  * from importing this file, because `failOnWarnings` would not see what the tests print here.
  */
 import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
-import { rowOf } from '../base/qualifier.ts';
+import { type Qualifier, type QualifierLevel, rowOf } from '../base/qualifier.ts';
 import { runVariable } from '../run/variables.ts';
 import { complain } from './complain.ts';
 
+type Follower = (line: string, level: QualifierLevel) => void;
+
+/** What has been printed before there was a follower. */
+const unfollowed: Parameters<Follower>[] = [];
+let follower: Follower = (...printed) => void unfollowed.push(printed);
+
 /** If a test has started this command, a warning is printed as a hint, because the test's list lacks the warning. See `warnTest`. */
 export function warn(notice: Notice): void {
-  if (!isQualifier(notice)) complain(notice);
-  else if (process.env[runVariable]) complain({ ...notice, level: 'hint' });
-  else complain(noticeText(rowOf(notice.code).isWarningOutsideTests ? { ...notice, level: 'warning' } : notice));
+  const shown = isQualifier(notice) ? { ...notice, level: shownLevel(notice) } : notice;
+  complain(noticeText(shown));
+  if (isQualifier(shown)) follower(noticeText(shown), shown.level);
+}
+
+/** Passes each warning and hint of this command to `next`, as it is printed. Those so far come first. */
+export function followWarnings(next: Follower): void {
+  follower = next;
+  for (const printed of unfollowed.splice(0)) next(...printed);
+}
+
+function shownLevel({ code, level }: Qualifier): QualifierLevel {
+  if (process.env[runVariable]) return 'hint';
+  return rowOf(code).isWarningOutsideTests ? 'warning' : level;
 }

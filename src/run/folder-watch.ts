@@ -105,7 +105,12 @@ export class FolderWatch {
   warning(): string | null {
     if (!this.check()) return this.#reported;
     if (this.#run.stateFolder.isIncomplete) this.#run.stateFolder.restore();
-    return this.#lossText() ?? this.#dataFolders.warning(this.#run.processes());
+    return this.knownLoss;
+  }
+
+  /** The same as of the last check, without touching a file. */
+  get knownLoss(): string | null {
+    return this.#reported ?? this.#lossText() ?? this.#dataFolders.warning(this.#run.processes());
   }
 
   /** Fails if the run must not touch its paths, or if a member could not come back. Otherwise creates the state folder, for the notes of a fault or of `scale`. */

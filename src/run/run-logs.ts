@@ -1,5 +1,9 @@
 /** The logs of a run: a channel for each name, which feeds the history, the observer and the listeners. */
+
 import { setMaxListeners } from 'node:events';
+import { plainText } from '../base/plain-text.ts';
+import type { QualifierLevel } from '../base/qualifier.ts';
+import { ownLogName } from '../supervisor/history/files.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { LogChannel, LogMux } from '../supervisor/output/log-mux.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
@@ -19,6 +23,8 @@ export class RunLogs {
   readonly mux: LogMux;
   history: RunHistory;
   readonly #options: LogOptions;
+  /** The level of each line that `keepWarning` has got. */
+  readonly #warnings = new Map<string, QualifierLevel>();
   readonly #channels = new Map<string, LogChannel>();
   /** Each of these subscribes a caller of `listen` to the channel of a process that is added later. */
   readonly #listeners = new Set<(channel: LogChannel, name: string) => void>();
@@ -49,6 +55,19 @@ export class RunLogs {
   /** Writes a line into a log that exists. */
   note(name: string, text: string): void {
     this.#channels.get(name)?.note(text);
+  }
+
+  /** Writes a warning or hint of the run into the history. Standard error has shown it already. */
+  keepWarning(line: string, level: QualifierLevel): void {
+    if (this.#observing.signal.aborted) return;
+    this.#warnings.set(line, level);
+    this.history.writerOf(ownLogName)?.append(Date.now(), 'n', Buffer.from(`${plainText(line)}\n`));
+  }
+
+  /** How many different warnings the run has had. 0 if it has had only hints, and undefined if not even those. */
+  get warnings(): number | undefined {
+    const levels = [...this.#warnings.values()];
+    return levels.length === 0 ? undefined : levels.filter((level) => level !== 'hint').length;
   }
 
   listen(onOutput: (name: string, block: Buffer) => void, signal: AbortSignal): void {

@@ -7,7 +7,7 @@ import { displayWidth } from '../base/display-width.ts';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { launch } from '../base/launch/handover.ts';
 import { plainText } from '../base/plain-text.ts';
-import { type Qualifier, qualifier } from '../base/qualifier.ts';
+import { type Qualifier, type QualifierLevel, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Platform } from '../base/system/platform.ts';
 import type { FaultController } from '../faults/control/controller.ts';
@@ -155,7 +155,11 @@ export class Run {
         void resources.services.refresh(serviceRefreshMs);
         return resources.services.facts;
       },
-      historyError: () => this.#logs.history.error(),
+      troubles: () => ({
+        historyError: this.#logs.history.error(),
+        warnings: this.#logs.warnings,
+        lostFolder: this.folders.knownLoss ?? undefined,
+      }),
       openProbe: async () => remote?.probe ?? new (await import('../etcd/client/member-probe.ts')).MemberProbe(),
     });
     this.supervisor = new Supervisor(
@@ -319,6 +323,12 @@ export class Run {
   /** Reports a qualifier, unless the run has reported the same text. */
   reportOnce(item: Qualifier): void {
     this.#resources.sharing.reportOnce(item);
+  }
+
+  /** Adds a warning or hint that the user has been shown to the log history, and to the dashboard. */
+  keepWarning(line: string, level: QualifierLevel): void {
+    this.#logs.keepWarning(line, level);
+    this.observer.changed();
   }
 
   get groups(): Groups {

@@ -1,6 +1,7 @@
 /** The way into the dashboard. Everything that React needs is loaded behind it, and only if a dashboard is wanted. */
 
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { ownLogName } from '../supervisor/history/files.ts';
 import { isEtcd, type ProcessFacts } from '../supervisor/observe/model.ts';
 import { Dashboard, type DashboardOptions } from './dashboard.ts';
 import { LogPane } from './logs/log-pane.ts';
@@ -18,10 +19,13 @@ export function openDashboard({ environment, ...options }: OpenOptions): Dashboa
       const { history, named = [] } = source;
       if (history === null) return null;
       const processes = () => {
-        const { processes, services = [] } = source.observation();
+        const { processes, services = [], warnings } = source.observation();
         return [
           ...processes.map((process) => ({ ...process, notableLevel: notableLevelOf(process) })),
           ...services.map(({ name }, index) => ({ name, colourIndex: processes.length + index })),
+          ...(warnings === undefined || processes.some(({ name }) => name === ownLogName)
+            ? []
+            : [{ name: ownLogName, colourIndex: processes.length + services.length }]),
         ];
       };
       const historyError = () => source.observation().historyError;

@@ -19,7 +19,7 @@ import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../run-sc
 import { runFlags, screenFlags } from '../shared-flags.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 import { unusedProcfileHints } from '../unused-procfile.ts';
-import { warn } from '../warn.ts';
+import { followWarnings, warn } from '../warn.ts';
 
 const details = `On a terminal, it opens the dashboard. Ctrl-C stops all processes, and a second
 Ctrl-C kills them.`;
@@ -94,6 +94,7 @@ export const command = defineCommand({
       flags,
       task,
       report: warn,
+      onOpened: (run) => followWarnings((line, level) => run.keepWarning(line, level)),
       screenFor: async (dashboard) => (task === null ? screenFor(flags, dashboard) : ok(noScreen())),
     });
   },

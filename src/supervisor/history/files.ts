@@ -21,6 +21,9 @@ export interface HistoryLimits {
 
 export const defaultHistoryLimits: HistoryLimits = { fileBytes: 16 * 1024 * 1024, files: 2 };
 
+/** The name of the history that has the warnings and hints of the run itself. */
+export const ownLogName = 'clusterctl';
+
 const suffix = '.log';
 
 /**

@@ -424,6 +424,10 @@ export interface Observation {
   readonly services?: readonly ServiceFacts[];
   /** Why output does not reach the log history. Absent while the output is stored. */
   readonly historyError?: string | undefined;
+  /** How many warnings the run's own log history has. 0 if it has only hints, and absent if the run has written none. */
+  readonly warnings?: number | undefined;
+  /** What has happened to the folders of the run, and how to save its data. Absent if nothing has. */
+  readonly lostFolder?: string | undefined;
   readonly faults: readonly FaultFacts[];
   /** Absent in recordings. */
   readonly leaderBaselines?: readonly LeaderBaseline[] | undefined;

@@ -27,6 +27,8 @@ export type ObservedProcess = Pick<SupervisedProcess, 'spec' | 'pid' | 'paused' 
   readonly containers?: Pick<SupervisedProcess['containers'], 'running'>;
 };
 
+export type Troubles = Pick<Observation, 'historyError' | 'warnings' | 'lostFolder'>;
+
 export interface Observed {
   readonly processes: readonly ObservedProcess[];
   readonly remote: readonly RemoteMember[];
@@ -38,7 +40,7 @@ export interface Observed {
   /** Absent if the run has no relay. */
   readonly calls?: readonly CallFacts[] | undefined;
   readonly services?: Observation['services'];
-  readonly historyError?: Observation['historyError'];
+  readonly troubles?: Troubles | undefined;
   readonly leaderBaselines?: Observation['leaderBaselines'];
   readonly faults: readonly FaultFacts[];
   readonly events: readonly RunEvent[];
@@ -66,7 +68,7 @@ export function observationOf(before: Observation, observed: Observed): Observat
     links: sharing(before.links, linkFacts(before, observed)),
     ...(calls !== undefined && { calls: unchanged(before.calls ?? [], calls) }),
     ...(services.length > 0 && { services: unchanged(before.services ?? [], services) }),
-    historyError: observed.historyError,
+    ...observed.troubles,
     faults,
     leaderBaselines: observed.leaderBaselines,
     events,

@@ -17,7 +17,7 @@ import { highestAround, withLag } from './member-facts.ts';
 import type { MemberSource } from './member-source.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
 import { isMember, type MemberFacts } from './model.ts';
-import { type ObservedProcess, observationOf } from './observation.ts';
+import { type ObservedProcess, observationOf, type Troubles } from './observation.ts';
 import { type EtcdSpec, ObservedMember, type Probe } from './observed-member.ts';
 import { PortObserver, type RunningProcess } from './port-observer.ts';
 import { UsageMeter } from './process-usage.ts';
@@ -31,7 +31,7 @@ export interface ObserverOptions {
   /** Returns who has connected to whom through the relay, if there is one. */
   calls?(): Observation['calls'];
   services?(): Observation['services'];
-  historyError?(): Observation['historyError'];
+  troubles?(): Troubles;
   /** Returns the colour of a process by its name. */
   colourIndexOf(name: string): number;
   /** Called when an etcd must be polled for the first time. */
@@ -127,7 +127,7 @@ export class Observer {
         ports: this.ports,
         calls: this.#options.calls?.(),
         services: this.#options.services?.(),
-        historyError: this.#options.historyError?.(),
+        troubles: this.#options.troubles?.(),
         faults: this.#events.faults,
         leaderBaselines: this.#events.baselines.all,
         events: this.#events.all,

@@ -101,7 +101,9 @@ export function lineRows(facts: LineFacts, options: RowOptions): LineRows {
   const body = styledLine([...repeats, ...spans, ...cut]);
   const bodyWidth = options.width - prefixWidth(options);
   const isRoutine = options.isBrief !== true && text.startsWith('{') && level !== 'error';
-  const { wrap, offset, rowsMax = 1, traceRowsMax = rowsMax } = options;
+  const { wrap, offset } = options;
+  // A note ends with its remedy, so it is never cut off.
+  const { rowsMax = 1, traceRowsMax = rowsMax } = stream === 'n' ? { rowsMax: Infinity } : options;
   if (wrap) return { facts, level, body, ranges: wrapped(body, bodyWidth, bodyWidth) };
   if (isRoutine || offset > 0) return { facts, level, body, ranges: [visible(body, offset, bodyWidth)] };
   const [start = { from: 0, to: 0 }, ...trace] = partsOf(body);

@@ -1,5 +1,6 @@
 /** What surrounds the parts of the screen: the header, titles, the status line and the key bar. Pure. */
 
+import { counted } from '../../base/english.ts';
 import { clustersOf } from '../../supervisor/observe/cluster-progress.ts';
 import { elapsedText } from '../../supervisor/observe/format.ts';
 import { isEtcd, isMember, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';
@@ -20,7 +21,7 @@ const nameWidthMin = 72;
 const uptimeWidth = 6;
 
 export function headerLine(title: string, observation: Observation, view: ViewName, width: number): Line {
-  const { processes, faults, atMs, startedMs } = observation;
+  const { processes, faults, atMs, startedMs, warnings = 0 } = observation;
   const members = processes.filter(isMember);
   const facts = [countSpan(processes)];
   if (members.length > 0) {
@@ -39,6 +40,7 @@ export function headerLine(title: string, observation: Observation, view: ViewNa
   const down = observation.services?.filter(({ isUp }) => !isUp).length ?? 0;
   if (down > 0) facts.push(span(`  ✗ ${down} ${down === 1 ? 'service' : 'services'} down`, 'bad'));
   if (faults.length > 0) facts.push(span(`  ! ${faults.length} ${faults.length === 1 ? 'fault' : 'faults'}`, 'fault'));
+  if (warnings > 0) facts.push(span(`  ${counted(warnings, 'warning')}`, 'warn'));
   // The width is the same after an hour as after a second, so that nothing moves as time goes by.
   const uptime = span(` ${elapsedText(atMs - startedMs).padStart(uptimeWidth)} `, 'dim');
   const name = span(width < nameWidthMin ? '' : ' clusterctl ', 'bar');

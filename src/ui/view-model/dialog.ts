@@ -71,7 +71,14 @@ export function dialogView(
       const count = names.length === 1 ? 'One process runs' : `${names.length} processes run`;
       const text = wrapWords(`${count}: ${names.join(', ')}`, inner).slice(0, quitRowsMax);
       const hint = `${keyText(keymap.keysOf('quit')[0] ?? '-')} or ${shown('dialog-yes')} stops them   any other key goes back`;
-      return sized('Stop everything and quit?', [[], ...text.map((line): Line => [span(line)])], hint, width);
+      const loss = newest.lostFolder === undefined ? [] : wrapWords(printable(newest.lostFolder), inner);
+      // On a low screen, the names give way, and then the start of the loss, which ends with its remedy.
+      const lines: Line[] = [
+        [],
+        ...text.map((line): Line => [span(line)]),
+        ...(loss.length === 0 ? [] : [[], ...loss.map((line): Line => [span(line, 'bad')])]),
+      ];
+      return sized('Stop everything and quit?', loss.length === 0 ? lines : lines.slice(-room), hint, width);
     }
     case 'menu': {
       const rows = dialog.choices.map((choice, index) => ({

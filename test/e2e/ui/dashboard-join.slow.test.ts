@@ -1,7 +1,7 @@
 /** `clusterctl dashboard` and a second `start`, on a run that another process supervises. */
 
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -48,6 +48,44 @@ async function startDetached(procfile: string, config = '{}', ...args: string[])
 async function status(): Promise<RunStatus> {
   return JSON.parse((await clusterctl('status', '--json')).stdout);
 }
+
+describe("the run's warnings", () => {
+  it('stand whole in the log pane and in logs, with a count, also in a joined dashboard', async () => {
+    writeFileSync(join(cwd, 'Procfile'), worker);
+    writeFileSync(join(cwd, '.env'), 'PATH=./bin');
+    const whole = /1 warning[\s\S]*clusterctl .*PATH is not used[\s\S]*bin:\$PATH/;
+    await onTerminal('start', '--set-ports=false').shows(whole);
+    await onTerminal('dashboard').shows(whole);
+    expect((await clusterctl('logs')).stdout).toMatch(/clusterctl \| warning: .*PATH is not used.*bin:\$PATH/);
+  });
+
+  it('about a lost state folder stand in the question before quitting', async () => {
+    const terminal = onTerminal('start', '--members', '1');
+    await terminal.shows(/★/);
+    await clusterctl('wait');
+    rmSync(join(cwd, '.clusterctl'), { recursive: true });
+    await terminal.shows(/1 warning/);
+    terminal.type('q');
+    await terminal.shows(/quit\?[\s\S]*│ the state folder[\s\S]*snapshot[\s\S]*stops them/);
+  });
+
+  it('about a renamed folder reach a joined dashboard, whose keys still reach the run', async () => {
+    mkdirSync(join(cwd, 'before'));
+    writeFileSync(join(cwd, 'before/Procfile'), worker);
+    await clusterctl('start', '--detach', '--set-ports=false', '-d', 'before');
+    const terminal = onTerminal('dashboard', '-d', 'before');
+    await terminal.shows(/1\/1 up/);
+    renameSync(join(cwd, 'before'), join(cwd, 'after'));
+    try {
+      await terminal.shows(/1 warning[\s\S]*has moved/);
+      await clusterctl('status', '-d', 'after');
+      terminal.type('r');
+      await terminal.shows(/✗ .*has moved/);
+    } finally {
+      await clusterctl('stop', '-d', 'after');
+    }
+  });
+});
 
 describe('clusterctl dashboard', () => {
   it('shows logs, timeline, faults and load in two terminals, and leaving stops nothing', async () => {
