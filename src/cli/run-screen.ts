@@ -194,7 +194,8 @@ export function summaryOf(
   const faults = events.filter((event) => event.type === 'fault-injected').length;
   const parts = [`ran ${durationText(Date.now() - startedMs)}`];
   if (changes.length > 0) parts.push(counted(changes.length, 'leadership'));
-  if (gaps.length > 0) parts.push(`at most ${durationText(Math.max(...gaps))} without a leader`);
+  const bound = changes.some(({ isLowerBound }) => isLowerBound) ? 'at least' : 'at most';
+  if (gaps.length > 0) parts.push(`${bound} ${durationText(Math.max(...gaps))} without a leader`);
   if (faults > 0) parts.push(counted(faults, 'fault'));
   return `clusterctl: ${parts.join(', ')}\n${logs === null ? '' : `${logs} shows the output of the processes\n`}`;
 }

@@ -4,7 +4,7 @@ import { pause } from '../../base/pause.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import type { Run } from '../../run/run.ts';
-import { durationText, eventText } from '../../supervisor/observe/event-text.ts';
+import { atLeast, durationText, eventText } from '../../supervisor/observe/event-text.ts';
 import { type LeaderPeriod, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import { eventsMax, type RunEvent } from '../../supervisor/observe/model.ts';
 import { defineCommand } from '../command.ts';
@@ -67,13 +67,13 @@ function lineOf(event: RunEvent): string {
 /** Returns an empty line and who led when, or nothing if nobody did. The last leader has led until `nowMs`. */
 export function leaderTable(periods: readonly LeaderPeriod[], nowMs: number): string[] {
   if (periods.length === 0) return [];
-  const rows = periods.map(({ cluster, leader, term, fromMs, toMs, downtimeMs }) => [
+  const rows = periods.map(({ cluster, leader, term, fromMs, toMs, downtimeMs, ...gap }) => [
     leader,
     String(term ?? '-'),
     exactTimeOfDay(fromMs),
     toMs === null ? '-' : exactTimeOfDay(toMs),
     durationText((toMs ?? nowMs) - fromMs),
-    downtimeMs === null ? '-' : durationText(downtimeMs),
+    downtimeMs === null ? '-' : atLeast(gap) + durationText(downtimeMs),
     cluster,
   ]);
   return ['', ...tableLines([['LEADER', 'TERM', 'FROM', 'TO', 'LED FOR', 'NOBODY BEFORE', 'CLUSTER'], ...rows])];

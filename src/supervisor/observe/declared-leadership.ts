@@ -17,6 +17,8 @@ interface Leader {
   readonly sinceMs: number;
   /** Since when it has not led. Null while it does. */
   readonly lostMs: number | null;
+  /** True if it may have stood still before `lostMs`. */
+  readonly isNoticedLate?: boolean;
 }
 
 interface Cluster {
@@ -64,8 +66,11 @@ export class DeclaredLeadership {
     else if (!this.#claimedMs.has(process)) this.#claimedMs.set(process, atMs);
   }
 
-  /** Drops what a process has said. */
-  forget(process: string): void {
+  /** Drops what a process has said. `isNoticedLate`: a poll has found the process paused or silent. */
+  forget(process: string, isNoticedLate = false): void {
+    for (const cluster of this.#clusters.values())
+      if (cluster.leader?.name === process && cluster.leader.lostMs === null)
+        cluster.leader = { ...cluster.leader, isNoticedLate };
     this.#claims.forget(process);
     this.#terms.delete(process);
     this.#claimedMs.delete(process);
@@ -104,7 +109,18 @@ export class DeclaredLeadership {
     const { process: to, term } = next;
     cluster.leader = { name: to, term, sinceMs: atMs, lostMs: null };
     const downtimeMs = last === null ? null : Math.max(0, atMs - (last.lostMs ?? endMs));
-    return [{ type: 'leader-changed', atMs, cluster: id, from: last?.name ?? null, to, term, downtimeMs }];
+    return [
+      {
+        type: 'leader-changed',
+        atMs,
+        cluster: id,
+        from: last?.name ?? null,
+        to,
+        term,
+        downtimeMs,
+        ...(last?.isNoticedLate && { isLowerBound: true }),
+      },
+    ];
   }
 
   /** Whether a later term has had a leader. If no member knows that term any more, they have all started with new data. */

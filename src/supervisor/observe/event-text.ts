@@ -3,6 +3,11 @@ import { unreachable } from '../../base/assert.ts';
 import { listed } from '../../base/english.ts';
 import type { FaultFacts, RunEvent } from './model.ts';
 
+/** Returns what stands before the length of a gap. */
+export function atLeast({ isLowerBound }: { readonly isLowerBound?: true }): string {
+  return isLowerBound ? 'at least ' : '';
+}
+
 /** Returns what happened as a sentence, without its time. */
 export function eventText(event: RunEvent): string {
   switch (event.type) {
@@ -10,7 +15,9 @@ export function eventText(event: RunEvent): string {
       const { from, to, term, downtimeMs } = event;
       if (from === null) return `${to} leads${inTerm(term)}`;
       const after =
-        downtimeMs === null || downtimeMs === 0 ? 'at once' : `after ${durationText(downtimeMs)} without a leader`;
+        downtimeMs === null || (downtimeMs === 0 && !event.isLowerBound)
+          ? 'at once'
+          : `after ${atLeast(event)}${durationText(downtimeMs)} without a leader`;
       return from === to
         ? `${to} leads again${inTerm(term)}, ${after}`
         : `${to} leads${inTerm(term)} in place of ${from}, ${after}`;

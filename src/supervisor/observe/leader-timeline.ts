@@ -12,6 +12,8 @@ export interface LeaderPeriod {
   readonly toMs: number | null;
   /** How long there was no leader before this leader. Null for the first leader. */
   readonly downtimeMs: number | null;
+  /** Present if that gap may have begun before it was noticed. */
+  readonly isLowerBound?: true;
 }
 
 /** A time in which a cluster had no leader. */
@@ -83,12 +85,13 @@ export class LeaderTimeline {
       this.#lostMs.set(cluster, this.#lostMs.get(cluster) ?? atMs);
       return;
     }
-    const { to: leader, term } = event;
+    const { to: leader, term, isLowerBound } = event;
     const lostMs = this.#lostMs.get(cluster);
     // The first leader after a restore has no predecessor, but the cluster was without a leader all the same.
     const downtimeMs = event.downtimeMs ?? (lostMs === undefined ? null : atMs - lostMs);
     this.#lostMs.delete(cluster);
-    this.#open.set(cluster, this.#periods.push({ cluster, leader, term, fromMs: atMs, toMs: null, downtimeMs }) - 1);
+    const next = { cluster, leader, term, fromMs: atMs, toMs: null, downtimeMs, ...(isLowerBound && { isLowerBound }) };
+    this.#open.set(cluster, this.#periods.push(next) - 1);
   }
 
   /**

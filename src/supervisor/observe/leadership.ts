@@ -36,7 +36,13 @@ export type LeadershipInput =
   | { readonly type: 'started'; readonly process: string }
   | { readonly type: 'exited'; readonly process: string; readonly atMs: number }
   /** The process is suspended. It neither leads nor follows until it goes on, and may not know afterwards what has happened. */
-  | { readonly type: 'paused' | 'resumed'; readonly process: string; readonly atMs: number }
+  | {
+      readonly type: 'paused' | 'resumed';
+      readonly process: string;
+      readonly atMs: number;
+      /** True if a poll has found the pause, which may then have begun before `atMs`. */
+      readonly isNoticedLate?: boolean;
+    }
   | {
       readonly type: 'fault-injected';
       readonly id: string;
@@ -80,6 +86,8 @@ interface Cluster {
   readonly sinceMs: number;
   /** Since when the cluster has had no leader, as far as can be seen. Null while it has one. */
   readonly lostMs: number | null;
+  /** True if the leader may have stood still before anybody noticed: a poll has found it paused, or a follower has timed out. */
+  readonly isNoticedLate: boolean;
   /** True if the leader's process has ended since it led. It cannot lead in that term again. */
   readonly ended: boolean;
   /** True if a member has been seen without a leader. Otherwise the first leader may have been elected long ago. */
@@ -194,6 +202,7 @@ const unknownCluster: Cluster = {
   leader: null,
   sinceMs: 0,
   lostMs: null,
+  isNoticedLate: false,
   ended: false,
   wasLeaderless: false,
 };
@@ -234,7 +243,8 @@ function onClaim(given: Leadership, claim: Claim): LeadershipStep {
   const old = before.members.get(claim.member);
   if (old?.alive === true && old.process === claim.process && isStale(claim, old)) return nothing;
   const memberState = stateAfter(claim, old);
-  const known: Cluster = { ...before, members: withMember(before.members, claim.member, memberState) };
+  const members = withMember(before.members, claim.member, memberState);
+  const known: Cluster = { ...before, members, isNoticedLate: hasTimedOut(before, members) };
   const led = follow(state, known, claim, memberState);
   const { cluster, lost } = lose(state, claim.cluster, led.cluster, claim.atMs);
   const campaigns = memberState.wanted > (old?.wanted ?? 0) && memberState.wanted > cluster.term;
@@ -243,6 +253,15 @@ function onClaim(given: Leadership, claim: Claim): LeadershipStep {
     : [];
   const clusters = new Map(state.clusters).set(claim.cluster, cluster);
   return { state: { ...state, clusters }, events: [...led.events, ...lost, ...election] };
+}
+
+/** While the leader seems to lead, a follower that asks for pre-votes has not heard from it for an election timeout. */
+function hasTimedOut(before: Cluster, members: Cluster['members']): boolean {
+  if (before.lostMs !== null) return before.isNoticedLate;
+  const candidates = [...members.values()].filter(({ alive, role }) => alive && isCampaign(role));
+  const isWaiting = candidates.some(({ role, atMs }) => role === 'pre-candidate' && atMs > before.sinceMs + newsMs);
+  const isElecting = candidates.length > 0 || [...members.values()].some(({ term }) => term > before.term);
+  return isWaiting || (before.isNoticedLate && isElecting);
 }
 
 /** Whether the claim predates the member's known state, as a log line can that is read after a polled status. */
@@ -278,15 +297,18 @@ function follow(
     // When the new leader asked for votes and got them, the old one was already gone, whether anybody had noticed or not.
     const candidacy = cluster.members.get(leader)?.candidacy;
     const campaignMs = candidacy?.term === term ? candidacy.atMs : null;
-    const downtimeMs =
-      from === null ? null : downtime(state, cluster, from, cluster.lostMs ?? campaignMs ?? atMs, atMs);
-    const changed: LeadershipEvent = { type: 'leader-changed', atMs, cluster: id, from, to, term, downtimeMs };
+    const gap =
+      from === null ? { downtimeMs: null } : downtime(state, cluster, from, cluster.lostMs ?? campaignMs ?? atMs, atMs);
+    const changed: LeadershipEvent = { type: 'leader-changed', atMs, cluster: id, from, to, term, ...gap };
     // A voter's report can overtake the winner's, and a status can skip the candidacy. Yet every leader has campaigned.
     const isUnreported = (from !== null || cluster.wasLeaderless) && (cluster.members.get(leader)?.wanted ?? 0) < term;
     const events: LeadershipEvent[] = isUnreported
       ? [{ type: 'election', atMs, cluster: id, member: to, term }, changed]
       : [changed];
-    return { cluster: { ...cluster, term, leader, sinceMs: atMs, lostMs: null, ended: false }, events };
+    return {
+      cluster: { ...cluster, term, leader, sinceMs: atMs, lostMs: null, isNoticedLate: false, ended: false },
+      events,
+    };
   }
   return comeBack(state, id, cluster, atMs);
 }
@@ -296,9 +318,9 @@ function comeBack(state: Leadership, id: string, cluster: Cluster, atMs: number)
   if (cluster.leader === null || !isBack(cluster, state.paused)) return { cluster, events: [] };
   const { term } = cluster;
   const name = nameOf(cluster, cluster.leader);
-  const downtimeMs = downtime(state, cluster, name, cluster.lostMs ?? atMs, atMs);
-  const back: LeadershipEvent = { type: 'leader-changed', atMs, cluster: id, from: name, to: name, term, downtimeMs };
-  return { cluster: { ...cluster, lostMs: null }, events: [back] };
+  const gap = downtime(state, cluster, name, cluster.lostMs ?? atMs, atMs);
+  const back: LeadershipEvent = { type: 'leader-changed', atMs, cluster: id, from: name, to: name, term, ...gap };
+  return { cluster: { ...cluster, lostMs: null, isNoticedLate: false }, events: [back] };
 }
 
 /** Notes that the leader does not lead any more, if that can be seen now. */
@@ -373,7 +395,7 @@ function onExited(state: Leadership, process: string, atMs: number): LeadershipS
 
 function onPause(
   before: Leadership,
-  { type, process, atMs }: Extract<LeadershipInput, { type: 'paused' | 'resumed' }>,
+  { type, process, atMs, isNoticedLate = false }: Extract<LeadershipInput, { type: 'paused' | 'resumed' }>,
 ): LeadershipStep {
   const paused = new Set(before.paused);
   if (type === 'paused') paused.add(process);
@@ -384,7 +406,7 @@ function onPause(
   for (const [id, known] of clusters) {
     const back = comeBack(state, id, known, atMs);
     const { cluster, lost } = lose(state, id, back.cluster, atMs);
-    clusters.set(id, cluster);
+    clusters.set(id, lost.length > 0 && isNoticedLate ? { ...cluster, isNoticedLate } : cluster);
     events.push(...back.events, ...lost);
   }
   return { state: { ...state, clusters }, events };
@@ -442,10 +464,17 @@ function votersUnder(leader: string | null, members: Cluster['members']) {
  * Returns the time without a leader. It begins with the fault that ended the leadership of `from`, or when its end was seen, at `endMs`. Of
  * several faults, `from` led on in spite of all but the last.
  */
-function downtime({ faults }: Leadership, { sinceMs }: Cluster, from: string, endMs: number, atMs: number): number {
+function downtime(
+  { faults }: Leadership,
+  { sinceMs, isNoticedLate }: Cluster,
+  from: string,
+  endMs: number,
+  atMs: number,
+): Pick<Extract<RunEvent, { type: 'leader-changed' }>, 'downtimeMs' | 'isLowerBound'> {
   const fromMs = Math.max(sinceMs, endMs - faultReachMs);
   const blamed = faults.findLast((one) => one.targets.includes(from) && one.atMs >= fromMs && one.atMs <= endMs);
-  return Math.max(0, atMs - (blamed?.atMs ?? endMs));
+  const downtimeMs = Math.max(0, atMs - (blamed?.atMs ?? endMs));
+  return { downtimeMs, ...(isNoticedLate && blamed === undefined && { isLowerBound: true }) };
 }
 
 function nameOf({ members }: Cluster, member: string): string {

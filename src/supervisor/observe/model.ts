@@ -353,6 +353,8 @@ export type RunEvent =
       readonly term: number | null;
       /** Time since the old leader's observed loss, or the fault. Null for the first leader, 0 if no gap was seen. */
       readonly downtimeMs: number | null;
+      /** Present if the gap may have begun before it was noticed. */
+      readonly isLowerBound?: true;
     }
   /** The cluster has lost its leader: `from` has exited, stepped down, or lost its majority. */
   | {

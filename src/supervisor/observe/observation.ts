@@ -82,7 +82,7 @@ export function observationOf(before: Observation, observed: Observed): Observat
 
 function processFacts(process: ObservedProcess, before: Observation, observed: Observed): ProcessFacts {
   const proxy = proxyAddress(process.spec.command, process.spec.env);
-  const facts = factsOf(process.status(new Date()), observed);
+  const facts = factsOf(process.status(new Date()), observed, process.pid);
   const { entry, generated } = process.spec;
   const commands = process.spec.membership?.commands;
   const known = () => before.processes.find(({ name }) => name === facts.name)?.generated;
@@ -105,9 +105,10 @@ function isStoppedByUser(process: ObservedProcess, facts: ProcessFacts, faults: 
   return !faults.some(({ targets, links }) => links.length === 0 && targets.includes(facts.name));
 }
 
-function factsOf(status: ProcessStatus, observed: Observed): ProcessFacts {
+/** `measuredPid` is the root of the process tree. */
+function factsOf(status: ProcessStatus, observed: Observed, measuredPid = status.pid): ProcessFacts {
   const { name, state, ready, paused, tty, pid, port, startedAt, restarts, exit } = status;
-  const usage = observed.usage.of(name, pid);
+  const usage = observed.usage.of(name, pid === null ? null : measuredPid);
   const lastExit = state === 'stopped' || state === 'waiting' ? exit : null;
   return {
     name,

@@ -407,13 +407,14 @@ export class Observer {
       const isPaused = now.has(process);
       this.#members.get(process)?.setPaused?.(isPaused);
       if (silent.includes(process)) this.#etcd(process)?.forgetRole();
-      this.#events.step({ type: isPaused ? 'paused' : 'resumed', process, atMs });
-      if (isPaused) this.#asleep(process);
+      const isNoticedLate = !this.#processes().some(({ spec, paused }) => spec.name === process && paused);
+      this.#events.step({ type: isPaused ? 'paused' : 'resumed', process, atMs, isNoticedLate });
+      if (isPaused) this.#asleep(process, isNoticedLate);
     }
   }
 
-  #asleep(name: string): void {
-    this.#events.forget(name, Date.now());
+  #asleep(name: string, isNoticedLate = false): void {
+    this.#events.forget(name, Date.now(), isNoticedLate);
     this.#lastSamples.delete(name);
     for (const listener of this.#roleListeners) listener.onAsleep(name);
   }
@@ -434,7 +435,7 @@ export class Observer {
           if (other instanceof DeclaredMember && other.membership.cluster === membership.cluster)
             other.yieldTo(member.facts);
       },
-      onSilent: () => this.#events.forget(name, Date.now()),
+      onSilent: () => this.#events.forget(name, Date.now(), true),
     });
     this.#members.set(name, member);
     return member;
@@ -563,8 +564,11 @@ export class Observer {
 
   #measure(): void {
     const suspended = this.#events.faults.flatMap(({ isSuspending, targets }) => (isSuspending ? targets : []));
-    const running = ({ spec: { name }, pid, state, paused }: ObservedProcess) => ({
+    const running = ({ spec: { name, endpoint, port }, pid, state, paused }: ObservedProcess) => ({
       name,
+      member: this.#members.has(name)
+        ? { port: endpoint === null ? port : Number(URL.parse(endpoint.url)?.port) || null }
+        : undefined,
       pid: state.type === 'idle' ? 0 : pid,
       isSuspendedByRun: paused || suspended.includes(name),
     });

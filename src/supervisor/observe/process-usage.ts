@@ -6,12 +6,17 @@ interface Usage {
   /** CPU time so far, in seconds. */
   readonly cpuSeconds: number;
   readonly rssBytes: number;
-  /** The id of one of its processes that a signal has stopped, or null. A debugger does not count. */
-  readonly stopped: number | null;
+}
+
+interface TreeUsage extends Usage {
+  /** For each process of the tree: whether a signal has stopped it, and whether it has children. A debugger does not count. */
+  readonly tree: ReadonlyMap<number, { readonly isSuspended: boolean; readonly hasChildren: boolean }>;
 }
 
 /** The resource usage of a process. */
 export interface MeasuredUsage extends Usage {
+  /** The id of the suspended process that makes it stand still, or null. */
+  readonly stopped: number | null;
   /** True if another program has suspended the process. */
   readonly paused: boolean;
   /** The CPU use since the measurement before, as a share of one core. Null at the first. */
@@ -35,6 +40,8 @@ interface Measured {
   readonly pid: number;
   /** True if the supervisor pauses or throttles the process. A sample omits that state, which may end before the next one. */
   readonly isSuspendedByRun: boolean;
+  /** Present for a member of a cluster. `port` is where it serves, or null if that is not known. */
+  readonly member?: { readonly port: number | null } | undefined;
 }
 
 export class UsageMeter {
@@ -73,7 +80,7 @@ export class UsageMeter {
     );
   }
 
-  #sample(table: ProcessTable, { name, pid, isSuspendedByRun }: Measured): void {
+  #sample(table: ProcessTable, { name, pid, isSuspendedByRun, member }: Measured): void {
     const usage = pid > 0 ? usageOf(table, pid) : null;
     const before = this.#samples.get(name);
     if (usage === null) {
@@ -83,8 +90,14 @@ export class UsageMeter {
     const atMs = performance.now();
     const isSame = before?.pid === pid && atMs > before.atMs;
     const cpu = isSame ? ((usage.cpuSeconds - before.usage.cpuSeconds) * 1000) / (atMs - before.atMs) : null;
-    const paused = usage.stopped !== null && !isSuspendedByRun;
-    this.#samples.set(name, { pid, atMs, usage: { ...usage, paused, cpu: cpu === null ? null : Math.max(0, cpu) } });
+    const { tree, ...figures } = usage;
+    const stopped = isSuspendedByRun ? null : stoppedIn(tree, member);
+    const paused = stopped !== null;
+    this.#samples.set(name, {
+      pid,
+      atMs,
+      usage: { ...figures, stopped, paused, cpu: cpu === null ? null : Math.max(0, cpu) },
+    });
   }
 
   /** Returns the last measurement of a process, or null if there is none of this instance. */
@@ -98,9 +111,9 @@ export class UsageMeter {
 const descendantsMax = 64;
 
 /** Returns the resource usage of a process tree, without orphans. Null if the process is missing or unreadable. */
-function usageOf(table: ProcessTable, pid: number): Usage | null {
+function usageOf(table: ProcessTable, pid: number): TreeUsage | null {
   let [cpuSeconds, rssBytes] = [0, 0];
-  let stopped: number | null = null;
+  const tree = new Map<number, { isSuspended: boolean; hasChildren: boolean }>();
   const pids = [pid];
   for (const [at, descendant] of pids.entries()) {
     const status = table.status(descendant);
@@ -108,8 +121,22 @@ function usageOf(table: ProcessTable, pid: number): Usage | null {
     if (status === null) continue;
     cpuSeconds += status.cpuSeconds;
     rssBytes += table.residentBytes(descendant);
-    if (status.isSuspended) stopped = descendant;
-    if (pids.length < descendantsMax) pids.push(...table.children(descendant));
+    const children = pids.length < descendantsMax ? table.children(descendant) : [];
+    tree.set(descendant, { isSuspended: status.isSuspended, hasChildren: children.length > 0 });
+    pids.push(...children);
   }
-  return { cpuSeconds, rssBytes, stopped };
+  return { cpuSeconds, rssBytes, tree };
+}
+
+/**
+ * Returns a suspended process of the tree, or null. A member goes on serving if only its shell or a helper is suspended. So
+ * the process that listens on its port decides, or else all processes without children.
+ */
+function stoppedIn(tree: TreeUsage['tree'], member: Measured['member']): number | null {
+  const suspended = [...tree.keys()].filter((pid) => tree.get(pid)?.isSuspended);
+  const last = suspended.at(-1) ?? null;
+  if (last === null || member === undefined || suspended.length === tree.size) return last;
+  const server = member.port === null ? null : (system.portHolder(member.port)?.pid ?? null);
+  if (server !== null && tree.has(server)) return suspended.includes(server) ? server : null;
+  return [...tree.values()].every(({ isSuspended, hasChildren }) => isSuspended || hasChildren) ? last : null;
 }

@@ -75,8 +75,8 @@ export class RunEvents {
   }
 
   /** Notes that what a member of a declared cluster has said does not count any more. */
-  forget(process: string, atMs: number): void {
-    this.#declared.forget(process);
+  forget(process: string, atMs: number, isNoticedLate = false): void {
+    this.#declared.forget(process, isNoticedLate);
     this.#decide(atMs);
   }
 

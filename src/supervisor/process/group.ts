@@ -2,6 +2,7 @@
  * The process group of one instance, as the operating system has it: starting its leader, signals, suspension, and what the leader leaves
  * behind. This does not use tree-kill, which misses children that have left the tree.
  */
+
 import { existsSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
 import type { ProcessStatus, ProcessTable } from '../../base/system/api.ts';
@@ -19,6 +20,7 @@ import { partsOf, type RunningInstance, sharedTable } from './parts.ts';
 import type { Pipes } from './pipes.ts';
 import { groupExists, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
 import { fallbackOf, type StopSettings, stopMethod } from './servers.ts';
+import { simpleCommand } from './simple-command.ts';
 import type { ProcessSpec } from './spec.ts';
 import { DaemonStop } from './stop-daemon.ts';
 import { GroupStop, ignoredStopEvents, type StopEvents } from './stop-group.ts';
@@ -65,7 +67,10 @@ export function startGroup(
   try {
     if ('terminal' in streams) {
       const leader = startOnTerminal(program, env, streams.terminal);
-      return new ProcessGroup(leader, idOf(leader), leader, [], originOf(leader));
+      const group = new ProcessGroup(leader, idOf(leader), leader, [], originOf(leader));
+      // A command substitution would be a child too.
+      group.hasOneChild = simpleCommand(program.command, env) !== null && !/\$\(|`/.test(program.command);
+      return group;
     }
     const { pipes } = streams;
     const leader = startOnPipes(program, env, pipes, (error) => failed(exitOf(error, cwd)));
@@ -116,6 +121,9 @@ export class ProcessGroup {
   #stop: GroupStop | null = null;
   /** Null unless a daemon outside the group is stopping, and has a fallback signal. */
   #daemonStop: DaemonStop | null = null;
+  /** True if the leader is a shell that only waits for one program, as on a terminal. */
+  hasOneChild = false;
+  #child: number | undefined;
   stopEvents: StopEvents = ignoredStopEvents;
   /** Decides on the processes that have left the group. Its daemon is not among them. */
   strayPolicy: StrayPolicy = { areKept: () => false, onEnding() {} };
@@ -137,6 +145,12 @@ export class ProcessGroup {
   /** The id of the daemon, if one is known, or else of the leader. */
   get pid(): number {
     return this.#daemon ?? this.id;
+  }
+
+  /** The pid to which a user should send a signal. */
+  get programPid(): number {
+    if (this.hasOneChild && !this.#isGone) this.#child ??= system.processes().children(this.id)[0];
+    return this.#daemon ?? this.#child ?? this.id;
   }
 
   /** Treats this process as a part of the group, or no longer with null. */

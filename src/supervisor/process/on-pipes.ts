@@ -2,12 +2,14 @@
  * Runs a command with pipes for its output. This does not use execa, which reports an exit only when the pipes are closed, and a surviving
  * child may hold them open.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import { directCommand, inShell } from './direct-command.ts';
 import { type Program, underLauncher } from './launcher.ts';
 import type { GroupLeader } from './leader.ts';
 import { closeEnds, markDescriptor, type Pipes } from './pipes.ts';
+import { withExec } from './simple-command.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /**
@@ -43,7 +45,7 @@ export function startOnPipes(
 function spawnLeader(program: Program, env: ProcessSpec['env'], pipes: Pipes | null): ChildProcess {
   const { command, cwd } = program;
   const direct = directCommand(command, cwd, env['PATH']);
-  const { file, argv } = underLauncher(program, direct ?? inShell(command));
+  const { file, argv } = underLauncher(program, direct ?? inShell(withExec(command, cwd, env)));
   const [argv0 = file, ...args] = argv;
   return spawn(file, args, {
     argv0,

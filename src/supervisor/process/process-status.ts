@@ -16,7 +16,7 @@ export interface Described {
   readonly paused: boolean;
   readonly terminal: { readonly isOpen: boolean };
   /** 0 if the newest instance could not be started, and before the first start. */
-  readonly pid: number;
+  readonly programPid: number;
   readonly starts: number;
   /** When it was last started, and how it last ended. Null if it never was, or never has. */
   readonly startedAt: Date | null;
@@ -24,7 +24,7 @@ export interface Described {
 }
 
 export function statusOf(process: Described, now: Date): ProcessStatus {
-  const { spec, isDown, ready, paused, terminal, pid, starts, startedAt, exit } = process;
+  const { spec, isDown, ready, paused, terminal, starts, startedAt, exit } = process;
   const { type } = process.state;
   const state = type === 'running' || type === 'waiting' ? type : isDown ? 'stopped' : 'stopping';
   const isUp = state === 'running' || state === 'stopping';
@@ -35,7 +35,7 @@ export function statusOf(process: Described, now: Date): ProcessStatus {
     ready,
     paused,
     tty: terminal.isOpen,
-    pid: isUp && pid !== 0 ? pid : null,
+    pid: isUp && process.programPid !== 0 ? process.programPid : null,
     port: spec.port,
     ...(spec.ports !== undefined && { ports: spec.ports }),
     clientUrl: spec.endpoint?.url ?? null,

@@ -209,6 +209,11 @@ export class SupervisedProcess {
     return this.group?.pid ?? 0;
   }
 
+  /** The pid that is shown: `pid`, unless a shell leads the terminal of the program. */
+  get programPid(): number {
+    return this.group?.programPid ?? 0;
+  }
+
   /** The operating system's processes of the newest instance. Null if it has not been started. */
   get group(): ProcessGroup | null {
     return this.#instance.group;

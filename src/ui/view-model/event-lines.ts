@@ -9,7 +9,7 @@ import {
   reasonText,
   tallyText,
 } from '../../supervisor/observe/campaigns.ts';
-import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
+import { atLeast, inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
 import { clockMsText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
@@ -165,7 +165,7 @@ export function eventSpans(event: RunEvent, nameOf: NameOf, isPreVote = false): 
       if (downtimeMs === null) return subject;
       const after =
         from === null || nameOf(from) === nameOf(to) ? 'without a leader' : `after ${printable(nameOf(from))}`;
-      return [...subject, span(', '), span(latencyText(downtimeMs), 'leader'), span(` ${after}`)];
+      return [...subject, span(`, ${atLeast(event)}`), span(latencyText(downtimeMs), 'leader'), span(` ${after}`)];
     }
     case 'leader-lost':
       return [

@@ -3,6 +3,7 @@
 import { displayWidth } from '../../base/display-width.ts';
 import type { WriteFacts } from '../../chaos/load/write-facts.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
+import { atLeast } from '../../supervisor/observe/event-text.ts';
 import { clockText, elapsedText, latencyText } from '../../supervisor/observe/format.ts';
 import { isMember, type Observation, type ProcessFacts, type RunEvent } from '../../supervisor/observe/model.ts';
 import { namesIn } from '../../supervisor/observe/process-names.ts';
@@ -158,7 +159,7 @@ export function timelineTitle(
 ): string {
   const last = events.findLast((event) => event.type === 'leader-changed' && event.downtimeMs !== null);
   if (last?.type !== 'leader-changed') return range;
-  const took = `last change took ${latencyText(last.downtimeMs ?? 0)}`;
+  const took = `last change took ${atLeast(last)}${latencyText(last.downtimeMs ?? 0)}`;
   const cost = costText(writes, last, atMs);
   const whole = `${took} with ${cost} · ${range}`;
   return cost !== '' && whole.length <= width - titleFrameColumns ? whole : `${took} · ${range}`;

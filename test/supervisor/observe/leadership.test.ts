@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { eventText } from '../../../src/supervisor/observe/event-text.ts';
 import {
   type Claim,
   faultReachMs,
@@ -450,5 +451,29 @@ describe('a member that is named as the leader of a new term after its process h
 
   it('is lost at once if the report has only crossed its exit', () => {
     expect(eventsAfter(says('a', 3, 'follower', 'c', 1_050)).at(-1)).toBe('c lost in 3');
+  });
+});
+
+describe('the time without a leader', () => {
+  const paused = (isNoticedLate: boolean): LeadershipInput => ({
+    type: 'paused',
+    process: 'a',
+    atMs: 2_000,
+    isNoticedLate,
+  });
+  const timeout = says('b', 2, 'pre-candidate', null, 2_100);
+
+  it.each<[string, boolean, LeadershipInput[]]>([
+    ['a pause from outside', true, [paused(true), timeout]],
+    ['a silence that only a follower has noticed', true, [timeout]],
+    ['a silence that a majority has noticed', true, [timeout, says('c', 2, 'pre-candidate', null, 2_101)]],
+    ['a pause by the run', false, [paused(false), timeout]],
+    ['a fault', false, [{ type: 'fault-injected', id: 'f1', targets: ['a'], atMs: 1_000 }, timeout]],
+    ['an exit', false, [{ type: 'exited', process: 'a', atMs: 1_000 }, timeout]],
+    ['a transfer', false, []],
+  ])('after %s is a lower bound: %s', (_, isLowerBound, inputs) => {
+    const election = [says('b', 3, 'candidate', null, 2_200), says('b', 3, 'leader', 'b', 2_300)];
+    const change = run([...aLeads, ...inputs, ...election]).events.findLast(({ type }) => type === 'leader-changed');
+    expect(change && /in place of a, after at least/.test(eventText(change))).toBe(isLowerBound);
   });
 });
