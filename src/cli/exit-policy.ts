@@ -31,6 +31,13 @@ export function startedNothing({ ends }: Pick<RunResult, 'ends'>): boolean {
   return ends.length > 0 && ends.every(({ wasUp, stopping }) => !wasUp && !stopping);
 }
 
+/** Returns the exit code without `--exit-code` and `--exit-on-error`. The last exit of a process counts, so a restart mends a failure. */
+export function defaultExitCode(result: Pick<RunResult, 'failure' | 'ends' | 'hasEndedItself'>): number {
+  if (!result.hasEndedItself) return exitCodeOf(result, 'goreman');
+  const ends = result.ends.filter(({ stopping, isUnderFault }) => !stopping && !isUnderFault);
+  return exitCodeOf({ ...result, ends }, 'first');
+}
+
 /**
  * Returns the exit code. Signals that we sent ourselves are not failures, also if a process reports them in its own exit code, as Java and
  * shells do.

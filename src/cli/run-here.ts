@@ -22,7 +22,7 @@ import { describeExit } from '../supervisor/process/machine.ts';
 import { keyProblems } from '../ui/input/keymap.ts';
 import { complain, failed, misused } from './complain.ts';
 import { exitCode, signalCode } from './exit-codes.ts';
-import { exitCodeOf, startedNothing } from './exit-policy.ts';
+import { defaultExitCode, exitCodeOf, startedNothing } from './exit-policy.ts';
 import type { Values } from './flags.ts';
 import { lineStyle } from './output.ts';
 import type { RunScreen } from './run-screen.ts';
@@ -132,7 +132,8 @@ export async function runHere({ options, flags, task, report, onOpened, screenFo
     if (result.failure !== null) complain(`${result.failure.name} ${describeExit(result.failure.exit)}`);
     await Promise.race([screen.flush(flushTimeoutMs), givenUp]);
     if (run.refusal !== null || run.remote?.faults.unhealed.length) return exitCode.failed;
-    return taskCode ?? exitCodeOf(result, flags['exit-code']);
+    const policy = flags['exit-code'] ?? (task !== null || options.exitOnError ? 'goreman' : null);
+    return taskCode ?? (policy === null ? defaultExitCode(result) : exitCodeOf(result, policy));
   } finally {
     await run.close();
   }

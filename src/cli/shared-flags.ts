@@ -226,9 +226,8 @@ export const screenFlags = {
     tui: { ...optional(switchFlag('Print lines instead of the dashboard')), spelling: 'tui=false' },
   }),
   ...grouped('Stopping', {
-    'exit-code': taking(
-      'RULE',
-      choiceFlag('Exit with 0 (goreman), or with a code of the processes', 'goreman', 'first', 'max'),
+    'exit-code': optional(
+      taking('RULE', choiceFlag('Exit with 0 (goreman), or with a code of the processes', 'goreman', 'first', 'max')),
     ),
   }),
 };

@@ -176,6 +176,13 @@ export class Run {
       {
         started: (spec, pid) => this.#started(spec, pid),
         exited: (spec, exit) => this.#exited(spec, exit),
+        isUnderFault: (name) =>
+          this.faults
+            .faults()
+            .some(
+              ({ targets, links }) =>
+                targets.includes(name) || links.some(({ from, to }) => from === name || to === name),
+            ),
         mayStart: () => this.#mayStart(),
         folders: this.folders,
         admitsRequest: (process, request) =>

@@ -44,6 +44,8 @@ export interface RunResult {
   readonly ends: readonly ProcessEnd[];
   /** The run was stopped by a control request. */
   readonly wasOrdered: boolean;
+  /** True if the exits of its processes have ended the run, and no signal or request has. */
+  readonly hasEndedItself: boolean;
 }
 
 export interface ProcessEnd {
@@ -51,6 +53,8 @@ export interface ProcessEnd {
   readonly exit: Exit;
   /** True if the process or the whole run was being stopped. */
   readonly stopping: boolean;
+  /** True if a fault was active on the process or on one of its links. */
+  readonly isUnderFault: boolean;
   /** The process was ready at some time, or exited with 0. False if the shell did not find its program. */
   readonly wasUp: boolean;
 }
@@ -72,6 +76,7 @@ export interface RunWatcher {
   exited(spec: ProcessSpec, exit: Exit): void;
   /** The state of a process, or whether the process is ready, may have changed. */
   changed(): void;
+  isUnderFault?(name: string): boolean;
   /** Called at each change, before waiting processes start. False keeps those processes waiting. */
   mayStart?(): boolean;
   /** A client's request about a container is held until this resolves. False drops the request. Must not reject. */
@@ -104,6 +109,8 @@ export class Supervisor {
   #finish: (result: RunResult) => void = () => {};
   #failure: RunResult['failure'] = null;
   #wasOrdered = false;
+  /** True if an exit has stopped the run, under `exitOnError` or `exitOnAny`. */
+  #isStoppedByExit = false;
   readonly #ends = new Map<string, ProcessEnd>();
   #stopping = false;
   /** Nothing may start any more, because nobody would supervise a new process. */
@@ -340,13 +347,15 @@ export class Supervisor {
   #ended(name: string, exit: Exit, wanted: boolean, again: boolean): void {
     this.#ends.delete(name); // so that the order follows the last ends
     const process = this.processes.find((candidate) => candidate.spec.name === name);
-    this.#ends.set(name, { name, exit, stopping: wanted, wasUp: this.#wasUp(process, exit) });
+    const isUnderFault = this.#watcher.isUnderFault?.(name) === true;
+    this.#ends.set(name, { name, exit, stopping: wanted, isUnderFault, wasUp: this.#wasUp(process, exit) });
     if (exit.code !== 0 && !wanted && !this.#stopping && process?.spec.endpoint !== null && process !== undefined)
       void this.#explain(process);
     const { exitOnError, exitOnAny, stopSignal } = this.#policy;
     const hasFailed = exit.code !== 0;
     if (!wanted && !again && !this.#stopping && (exitOnAny || (exitOnError && hasFailed))) {
       if (hasFailed) this.#failure = { name, exit };
+      this.#isStoppedByExit = true;
       this.stopAll(stopSignal);
     }
     this.#finishIfOver();
@@ -363,13 +372,21 @@ export class Supervisor {
     if (!this.#stopping && (!this.#policy.exitOnStop || !this.#running || this.#holds > 0 || this.#awaitsUser()))
       return;
     this.#isOver = true;
+    // A request may have stopped the last process.
+    const last = [...this.#ends.values()].at(-1);
+    const hasEndedItself = this.#isStoppedByExit || (!this.#stopping && (last?.stopping !== true || last.isUnderFault));
     this.#watches.close();
     clearInterval(this.#keepAlive ?? undefined);
     const pipesClosed = this.#pipes.close();
     for (const { containers } of this.processes) containers.close();
     this.#shims.close();
     void Promise.all([pipesClosed, this.#guard.close()]).then(() => {
-      this.#finish({ failure: this.#failure, ends: [...this.#ends.values()], wasOrdered: this.#wasOrdered });
+      this.#finish({
+        failure: this.#failure,
+        ends: [...this.#ends.values()],
+        wasOrdered: this.#wasOrdered,
+        hasEndedItself,
+      });
     });
   }
 

@@ -6,12 +6,14 @@ const code = (value: number, stopping = false) => ({
   exit: { code: value, signal: null },
   stopping,
   wasUp: true,
+  isUnderFault: false,
 });
 const signal = (name: string, stopping = false) => ({
   name: 'x',
   exit: { code: null, signal: name },
   stopping,
   wasUp: true,
+  isUnderFault: false,
 });
 
 describe('the exit code of a run', () => {
