@@ -44,7 +44,8 @@ import { warn } from '../warn.ts';
 
 const details = `FORMAT is systemd, upstart, supervisord, launchd, compose or kubernetes. Names
 after DIR export only those entries. DIR is not relative to --basedir. Files of
-an earlier export that are no longer needed are removed.`;
+an earlier export that are no longer needed are removed, unless you have edited
+them.`;
 
 const ownFlags = {
   ...processFlags,
@@ -60,6 +61,7 @@ const ownFlags = {
   'etcd-image': taking('IMAGE', textFlag("Image that runs the members (default etcd's own)")),
   snapshot: textFlag('The cluster begins with the data of this snapshot', files),
   force: switchFlag("Replace others' files, or change a cluster's members"),
+  'overwrite-edits': switchFlag('Replace or remove exported files that you have edited'),
   ...outputFlags,
 };
 type OwnInvocation = Invocation<typeof ownFlags>;
@@ -145,7 +147,13 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
     [...envFilesOf(options), ...ofProcesses, procfileOf(options), configFile(options)].flatMap(modeOf),
   );
   try {
-    const changed = writeExport(folder, generated.value.files, { format, app, force: flags.force, mode });
+    const changed = writeExport(folder, generated.value.files, {
+      format,
+      app,
+      force: flags.force,
+      overwritesEdits: flags['overwrite-edits'],
+      mode,
+    });
     if (!changed.ok) return failedAll(changed.error);
     const { written, removed, warnings } = changed.value;
     for (const message of warnings) warn(qualifier('other-command', message));

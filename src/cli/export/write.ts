@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type ExportFile, signature } from '../../supervisor/export/application.ts';
 import { changeWarnings, membershipProblem } from '../../supervisor/export/changes.ts';
-import { isNamedByExport, markedText, originOf } from '../../supervisor/export/own-files.ts';
+import { isEdited, isNamedByExport, markedText, originOf } from '../../supervisor/export/own-files.ts';
 import { makeFolder } from '../../supervisor/make-folder.ts';
 
 /** One of our own files has its signature within this many bytes. */
@@ -25,6 +25,8 @@ interface WriteOptions {
   readonly app: string;
   /** True allows replacing files that are not ours, and changing the members of a cluster. */
   readonly force: boolean;
+  /** True allows replacing and removing our own files although they have been edited. */
+  readonly overwritesEdits: boolean;
   readonly mode: number;
 }
 
@@ -38,7 +40,7 @@ interface Written {
 export function writeExport(
   folder: string,
   files: readonly ExportFile[],
-  { format, app, force, mode }: WriteOptions,
+  { format, app, force, overwritesEdits, mode }: WriteOptions,
 ): Result<Written, string[]> {
   makeFolder(folder);
   const ours = signature(format, app);
@@ -72,6 +74,23 @@ export function writeExport(
       `${folder}: ${problem}. Change a running cluster with etcdctl member add or remove, ` +
         'or save a snapshot, delete the data of all members, and give --force',
     ]);
+  }
+  const edited = overwritesEdits
+    ? []
+    : earlier.filter((file) =>
+        isEdited(
+          file,
+          files.find(({ name }) => name === file.name),
+          ours,
+        ),
+      );
+  if (edited.length > 0) {
+    return err(
+      edited.map(({ name }) => {
+        const verb = names.has(name) ? 'overwrite' : 'remove';
+        return `${join(folder, name)} has edits, or is from an earlier release, and this export would ${verb} it: export to another folder and compare, or give --overwrite-edits`;
+      }),
+    );
   }
 
   for (const file of files) {
