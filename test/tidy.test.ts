@@ -415,6 +415,7 @@ const pureFolders = [
   'src/ui/tour',
   ...[
     'campaigns',
+    'capped-lag',
     'claims',
     'cluster-progress',
     'declared-leadership',

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { repeatedFlagHint } from '../base/repeated-flag.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { suggest } from '../base/suggest.ts';
+import { editDistance, suggest } from '../base/suggest.ts';
 import { type Command, type CommandTable, listAllCommands, loadCommand } from './command.ts';
 import type { Flag, Flags, Values } from './flags.ts';
 import { commonFlags, runFlags, screenFlags } from './shared-flags.ts';
@@ -62,10 +62,12 @@ export async function parseArguments(
       if (words.length === path.length + 1 && command?.isVerbatim?.(word) === true) break;
       continue;
     }
+    const ambiguity = ambiguousColorFlag(path, word, rest[0]);
+    if (ambiguity !== null) return err(ambiguity);
     const found = await findFlag(table, command, words.length === 0 ? null : words.slice(path.length), word);
     const [dashed = word] = word.split('=');
     if (found === null && words.length > 0 && command?.ownsFlag !== undefined) words.push(word);
-    else if (found === null) return err(await unknownFlag(table, dashed));
+    else if (found === null) return err(unknownFlag(command, dashed));
     else {
       const text = found.text ?? rest.shift();
       if (text === undefined) return err(`flag ${dashed} needs a value`);
@@ -162,11 +164,18 @@ async function allFlags(table: CommandTable): Promise<NamedFlags> {
   return [...sharedFlags, ...(await listAllCommands(table)).flatMap(([, { flags }]) => Object.entries(flags))];
 }
 
-async function unknownFlag(table: CommandTable, dashed: string): Promise<string> {
-  const known = (await allFlags(table)).flatMap(([name, { aliases = [] }]) => [name, ...aliases]);
-  const near = suggest(
-    dashed.replace(/^--?/, ''),
-    known.filter((one) => one.length > 1),
-  );
+/** Suggests only a flag of the command, and only if at least two thirds of the typed name is right. */
+function unknownFlag(command: Command | null, dashed: string): string {
+  const flags = command === null ? sharedFlags : Object.entries({ ...commonFlags, ...command.flags });
+  const known = flags.flatMap(([name, { aliases = [], localAliases = [] }]) => [name, ...aliases, ...localAliases]);
+  const written = dashed.replace(/^--?/, '');
+  const similar = known.filter((one) => one.length > 1 && 3 * editDistance(written, one, 1) <= written.length);
+  const near = suggest(written, similar);
   return `unknown flag ${dashed}${near === null ? '' : `: did you mean --${near}?`}`;
+}
+
+/** `start -c NAME` means colours to foreman, an entry that may exit to overmind, and the formation to honcho. */
+function ambiguousColorFlag(path: readonly string[], word: string, next: string | undefined): string | null {
+  if (path[0] !== 'start' || word !== '-c' || next === undefined || next === 'start' || isFlag(next)) return null;
+  return '-c before a name is ambiguous: write --color for colours, or -m web=2 for instances; any entry may exit without a flag';
 }

@@ -26,6 +26,27 @@ const meanings: ReadonlyMap<string, Meaning> = new Map<string, Meaning>([
   ],
 ]);
 
+const mayExit = 'any entry may exit, unless you pass --exit-on-any or --exit-on-error';
+
+/** What does the same as a variable that sets no flag. */
+const counterparts: ReadonlyMap<string, string> = new Map([
+  ['OVERMIND_AUTO_RESTART', 'set restart: always for those processes in clusterctl.yaml'],
+  ['OVERMIND_STOP_SIGNALS', 'set stopSignal for those processes in clusterctl.yaml'],
+  ['OVERMIND_IGNORED_PROCESSES', 'set autostart: false for those processes in clusterctl.yaml'],
+  ['OVERMIND_PROCESSES', 'name them after clusterctl start, or set autostart: false for the others in clusterctl.yaml'],
+  ['OVERMIND_CAN_DIE', mayExit],
+  ['OVERMIND_ANY_CAN_DIE', mayExit],
+  ['OVERMIND_DAEMONIZE', 'use clusterctl start --detach'],
+  ['OVERMIND_ROOT', 'set defaults.cwd in clusterctl.yaml'],
+  ['OVERMIND_PORT_STEP', 'set port for each process in clusterctl.yaml'],
+]);
+
+/** Returns a sentence that names the counterpart of a variable of overmind, or null if it has none. */
+export function counterpartOf(key: string): string | null {
+  const counterpart = counterparts.get(key);
+  return counterpart === undefined ? null : `${key} is ignored: ${counterpart}`;
+}
+
 /** These variables choose the env files, and have been obeyed already. */
 const ofFiles = ['OVERMIND_ENV', 'OVERMIND_SKIP_ENV'];
 
@@ -48,7 +69,7 @@ export function overmindSettings(variables: readonly Variable[], environment: En
       problems.push({ file, line, column: 0, ...severityOf(severity, 'ignored-flag'), code: 'settings', message });
     const meaning = meanings.get(key);
     if (meaning === undefined) {
-      report('warning', `${key} is ignored, because clusterctl does not support it`);
+      report('warning', counterpartOf(key) ?? `${key} is ignored, because clusterctl does not support it`);
       continue;
     }
     const declared: Flag<unknown> = settingsFlags[meaning.flag];

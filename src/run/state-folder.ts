@@ -62,7 +62,11 @@ export class StateFolder {
     const ignored = this.#mayIgnore ? tryOr(() => ignoreItself(this.path), null) : null;
     // A folder that cannot be written is reported when the run needs the folder.
     this.#mayIgnore = ignored?.isLeftAlone === false;
-    if (!ignored?.tracked.some((file) => basename(file) === 'clusters.json' || file.endsWith('.key'))) return;
+    if (ignored?.tracked === null) {
+      const text = `${this.path} gets no .gitignore, because git ls-files fails here: keep its data and private keys out of commits yourself`;
+      this.#report(qualifier('other-command', text));
+    }
+    if (!ignored?.tracked?.some((file) => basename(file) === 'clusters.json' || file.endsWith('.key'))) return;
     const remove = `git rm -r --cached ${shellWord(this.path)}`;
     this.#report(
       qualifier(

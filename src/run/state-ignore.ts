@@ -8,14 +8,17 @@ const rules = '# Created by clusterctl. This folder has data and private keys.\n
 
 /**
  * Writes the file into an existing folder, unless the folder has such a file. A folder is left alone if it is a link, or
- * if git tracks files in the folder or cannot tell; the result then has the tracked files that are known. Throws if writing fails.
+ * if git tracks files in the folder or cannot tell; the result then has the tracked files, or null. Throws if writing fails.
  */
-export function ignoreItself(stateDir: string): { readonly isLeftAlone: boolean; readonly tracked: readonly string[] } {
+export function ignoreItself(stateDir: string): {
+  readonly isLeftAlone: boolean;
+  readonly tracked: readonly string[] | null;
+} {
   const file = ignoreFileOf(stateDir);
   if (existsSync(file)) return { isLeftAlone: false, tracked: [] };
   if (lstatSync(stateDir).isSymbolicLink()) return { isLeftAlone: true, tracked: [] };
   const tracked = isInRepository(dirname(stateDir)) ? trackedFiles(dirname(stateDir), basename(stateDir)) : [];
-  if ((tracked ?? namesIn(stateDir)).length > 0) return { isLeftAlone: true, tracked: tracked ?? [] };
+  if ((tracked ?? namesIn(stateDir)).length > 0) return { isLeftAlone: true, tracked };
   try {
     createIfMissing(file, rules);
   } catch (error) {

@@ -33,7 +33,7 @@ export class WorkingFolder {
   get problem(): string | null {
     const now = this.#currentPath();
     if (now === null)
-      return `the folder of the run, ${this.path}, has been deleted, so no process can start: end the run with clusterctl stop`;
+      return `the folder of the run, ${this.path}, has been deleted, so no process can start: end the run with kill ${process.pid}`;
     if (now === this.path || tryOr(() => realpathSync.native(this.path), null) === now) return null;
     return (
       `the folder of the run has moved from ${this.path} to ${now}, but its processes still have the old paths: ` +

@@ -72,7 +72,14 @@ describe('the command line', () => {
     ['start --exit-code last', 'invalid value "last" for flag --exit-code: expected goreman, first or max'],
     ['start -m web', 'invalid value "web" for flag -m: "web" is not name=count'],
     ['check --seed x', 'invalid value "x" for flag --seed: expected a number of 15 digits at most'],
-    ['env -u me', 'unknown flag -u: did you mean --tui?'],
+    ['env -u me', 'unknown flag -u'],
+    ['start -r web', 'unknown flag -r'],
+    ['start --folow', 'unknown flag --folow'],
+    ['logs --folow', 'unknown flag --folow: did you mean --follow?'],
+    [
+      'start -c web=2',
+      '-c before a name is ambiguous: write --color for colours, or -m web=2 for instances; any entry may exit without a flag',
+    ],
     ['start -toString', 'unknown flag -toString'],
   ])('%j: %s', async (line, message) => {
     expect(await parseArguments(commands, line.split(' '))).toEqual({ ok: false, error: message });

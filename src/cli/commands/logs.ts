@@ -1,8 +1,9 @@
 /** `clusterctl logs` prints what the processes of a run have printed, during the run and afterwards. */
 
-import { accessSync, constants } from 'node:fs';
+import { accessSync, constants, existsSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { formerHistory } from '../../run/former-history.ts';
 import { stateHomeOf } from '../../supervisor/control/origin.ts';
 import { controlFolder, type Source } from '../../supervisor/control/path.ts';
@@ -54,7 +55,7 @@ export const command = defineCommand({
 
 async function logs(given: readonly string[], flags: OwnValues): Promise<number> {
   const found = flags['control-tcp'] === null ? await folderHere(flags) : await folderOfRun(flags);
-  if (!found.ok) return failed(found.error);
+  if (!found.ok) return failed(found.error + procfileHint(given, flags));
   const { folder, run, source } = found.value;
   const processes = run?.status.processes ?? [];
   const known = historyNames(folder);
@@ -63,7 +64,8 @@ async function logs(given: readonly string[], flags: OwnValues): Promise<number>
   const names = named.value;
   const isCalled = chooser(processes, known);
   const unknown = names.find((name) => !known.some((logged) => isCalled(logged, name)));
-  if (unknown !== undefined) return failed(`no log history of ${unknown} (available: ${known.join(', ')})`);
+  if (unknown !== undefined)
+    return failed(`no log history of ${unknown} (available: ${known.join(', ')})${procfileHint(given, flags)}`);
 
   const history = new MergedHistory(folder);
   /** Adds what is to be shown, also of processes that have started since. Returns all names that there are. */
@@ -89,6 +91,14 @@ async function logs(given: readonly string[], flags: OwnValues): Promise<number>
     await new Promise((resolve) => setTimeout(resolve, followIntervalMs));
     await show(null);
   }
+}
+
+/** Other commands take the Procfile after `-f`. */
+function procfileHint(names: readonly string[], { follow, procfile }: OwnValues): string {
+  const file = names.find((name) => existsSync(name));
+  return follow && procfile === null && file !== undefined
+    ? `; here -f means --follow, so write --procfile ${shellWord(file)}`
+    : '';
 }
 
 /**

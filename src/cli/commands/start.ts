@@ -12,6 +12,7 @@ import { dashboardSettings } from '../dashboard-settings.ts';
 import { detachedTask, startDetached } from '../detached-start.ts';
 import { durationFlag, switchFlag, type Values } from '../flags.ts';
 import { offerToJoin } from '../join-offer.ts';
+import { linkedRunWarnings } from '../linked-run.ts';
 import { remoteFlagProblem, remoteFlags } from '../remote-flags.ts';
 import { runHere } from '../run-here.ts';
 import { runOptions } from '../run-options.ts';
@@ -69,6 +70,7 @@ export const command = defineCommand({
         ),
       );
     if (task === null) for (const hint of await unusedProcfileHints(runOptions(flags), settings)) warn(hint);
+    if (task === null) for (const item of linkedRunWarnings(sourceOf(runOptions(flags)))) warn(item);
     if (flags.detach && task === null) {
       const spelling = typed.get('grace');
       if (spelling !== undefined && !spelling.endsWith('grace') && flags.deadline === null)

@@ -5,6 +5,7 @@ import { plainText } from '../../base/plain-text.ts';
 import { qualifier } from '../../base/qualifier.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
+import { withCappedLag } from '../../supervisor/observe/capped-lag.ts';
 import { alarmWarnings, removedMembers } from '../../supervisor/observe/cluster-progress.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { bytesText, countText, latencyText } from '../../supervisor/observe/format.ts';
@@ -178,7 +179,10 @@ export function etcdLines(observation: Observation): string[] {
   if (etcds.length === 0) return [];
   const names = new Map(processes.map(({ name, member }) => [member?.memberId ?? '', name]));
   return [
-    ...tableLines([columns, ...etcds.map((process) => memberRow(process, process.member, names))]),
+    ...tableLines([
+      columns,
+      ...etcds.map((process) => memberRow(process, withCappedLag(process.member, observation), names)),
+    ]),
     ...alarmWarnings(observation),
     ...etcds.flatMap(silenceOf),
     ...removedMembers(observation).map((name) => `${name} has been removed from its cluster`),

@@ -1,7 +1,7 @@
 /** Finds the applications of a project without a supervisor, by `package.json` and the files of frameworks. */
 
 import { existsSync } from 'node:fs';
-import { basename, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import * as z from 'zod';
 import type { Problem } from '../../base/files/problem.ts';
 import { readTextFile } from '../../base/files/text-file.ts';
@@ -125,8 +125,10 @@ function leftOut({ folder, found, notes }: Application): Application {
   const manifests = backEndFolder.test(basename(folder)) ? [...otherManifests, ...backEndManifests] : otherManifests;
   const file = found[0]?.[0] ?? manifests.find((name) => existsSync(join(folder, name)));
   if (file === undefined) return { folder, found, notes, script: '' };
-  const command = found[0]?.[1].command ?? 'COMMAND';
-  const note = `${join(folder, file)}: left out; unless another entry starts it, add \`${basename(folder)}: cd ${shellWord(folder)} && ${command}\` to the Procfile`;
+  const { cwd, command } =
+    file === 'main.go' ? goProgramIn(folder) : { cwd: folder, command: found[0]?.[1].command ?? 'COMMAND' };
+  const line = cwd === '.' ? command : `cd ${shellWord(cwd)} && ${command}`;
+  const note = `${join(folder, file)}: left out; unless another entry starts it, add \`${basename(folder)}: ${line}\` to the Procfile`;
   return { folder, found: [], notes: [note], script: '' };
 }
 
@@ -179,7 +181,7 @@ function stackOf(applications: readonly Application[]): Stack {
   let basePort: number | undefined;
   for (const { folder, found } of applications)
     for (const [file, process] of found) {
-      const { name, command, settings } = folder === '.' ? process : inSubfolder(process, folder);
+      const { name, command, settings } = folder === '.' ? process : inSubfolder(file, process, folder);
       const entry = { name: names.take(name), command, settings };
       sources.add(join(folder, file));
       // The first entry gets the base port, so the first framework keeps its default port.
@@ -205,13 +207,20 @@ function newPorts(processes: readonly StackProcess[], basePort: number): readonl
   );
 }
 
-function inSubfolder({ command, settings }: StackProcess, cwd: string): StackProcess {
+/** A Go program expects the folder of its module, which has its files and its other packages. */
+function goProgramIn(folder: string): { readonly cwd: string; readonly command: string } {
+  const cwd = [folder, dirname(folder), '.'].find((parent) => existsSync(join(parent, 'go.mod'))) ?? folder;
+  return { cwd, command: `go run ${cwd === folder ? '.' : shellWord(`./${relative(cwd, folder)}`)}` };
+}
+
+function inSubfolder(file: string, { settings, ...process }: StackProcess, folder: string): StackProcess {
+  const { cwd, command } = file === 'main.go' ? goProgramIn(folder) : { cwd: folder, command: process.command };
   const watch = Array.isArray(settings.watch) && { watch: settings.watch.map((path) => join(cwd, path)) };
   // A workspace installs programs at its root.
   const env = settings.env && {
     env: { PATH: String(settings.env['PATH']).replace('$PATH', `${relative(cwd, 'node_modules/.bin')}:$PATH`) },
   };
-  return { name: basename(cwd), command, settings: { cwd, ...settings, ...watch, ...env } };
+  return { name: basename(folder), command, settings: { ...(cwd !== '.' && { cwd }), ...settings, ...watch, ...env } };
 }
 
 /** Reads the `package.json` of a folder. A missing one counts as empty. */

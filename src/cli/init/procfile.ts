@@ -1,4 +1,5 @@
 /** Reads a Procfile, with the port and the env files that foreman or overmind would use for that Procfile. */
+
 import { existsSync } from 'node:fs';
 import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -6,6 +7,7 @@ import { defaultProcfile } from '../../run/options.ts';
 import { portIn } from '../../supervisor/config/ports.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { readIfThere } from '../../supervisor/small-files.ts';
+import { counterpartOf } from '../overmind-settings.ts';
 import { readPackage } from './applications.ts';
 import { neededRules, seemsReversed, variablesInFiles } from './env-files.ts';
 import { launcherFile, parseLauncher } from './launcher.ts';
@@ -40,8 +42,10 @@ export function fromProcfile(file: string, content: string): Result<Stack, reado
       ...launcher.notes,
       ...(file === defaultProcfile ? unusedDevScript(content) : []),
       ...(envRules === undefined ? loaded.flatMap(foremanDifferences) : notes),
-      ...(existsSync('.overmind.env') ? ['.overmind.env: start with --env-rules overmind to load it'] : []),
-      ...Object.keys(unapplied).map((name) => `${name} is ignored: see clusterctl env --explain --env-rules overmind`),
+      ...(existsSync('.overmind.env') ? ['.overmind.env: set envRules: overmind in clusterctl.yaml to load it'] : []),
+      ...Object.keys(unapplied).map(
+        (name) => counterpartOf(name) ?? `${name} is ignored: see clusterctl env --explain --env-rules overmind`,
+      ),
       ...(entries.length > 1
         ? [`${file}: foreman stops all processes when one exits: start with --exit-on-any for that`]
         : []),

@@ -54,12 +54,28 @@ export function localServices(
     const address = addressIn(variable, env);
     if (address === null) continue;
     const { port, server } = address;
-    const isDependency = server === undefined ? dependencyVariable.test(variable) : !isRun(server);
+    const isDependency = server === undefined ? dependencyVariable.test(variable.toUpperCase()) : !isRun(server);
     if (!isDependency && !published.has(port)) continue;
-    const name = server?.name ?? variable.replace(/_?(?:UR[LI]|PORT|ENDPOINT)$/, '').toLowerCase();
+    const name =
+      server?.name ??
+      variable
+        .replace(/_?(?:UR[LI]|PORT|ENDPOINT)$/i, '')
+        .replace(/_+$/, '')
+        .toLowerCase();
     const service = found.get(port) ?? { name, variables: [] };
     service.variables.push(variable);
     found.set(port, service);
+  }
+  // The application uses the server that its variable names, and not Compose's server of that kind.
+  for (const [port, name] of published) {
+    const kind = servers.find((server) => server.port === port || server.scheme.test(name));
+    const [otherPort, other] =
+      [...found].find(
+        ([at, { variables }]) => !published.has(at) && variables.some((one) => isAbout(one, env, name, kind)),
+      ) ?? [];
+    if (otherPort === undefined || other === undefined || found.get(port)?.variables.length !== 0) continue;
+    found.delete(port);
+    found.set(otherPort, { ...other, name });
   }
   for (const url of configuredUrls) {
     const { port, server } = localAddress(url) ?? {};
@@ -76,11 +92,19 @@ export function localServices(
   }));
 }
 
+/** Whether the variable names a server like the Compose service `name`: by its URL, or else by a word of its own name. */
+function isAbout(variable: string, env: Variables, name: string, kind: Server | undefined): boolean {
+  const server = addressIn(variable, env)?.server;
+  if (server !== undefined && kind !== undefined) return server === kind;
+  const words = variable.toLowerCase().split('_');
+  return words.some((word) => word === name || word === kind?.name || kind?.scheme.test(word));
+}
+
 /** Accepts a connection string, or a port such as DB_PORT, unless DB_HOST names another machine. */
 function addressIn(variable: string, env: Variables): LocalAddress | null {
   const value = env[variable] ?? '';
-  if (!value.includes(':') && !/.PORT$/.test(variable)) return null;
-  const host = env[variable.replace(/PORT$/, 'HOST')];
+  if (!value.includes(':') && !/.PORT$|_port$/.test(variable)) return null;
+  const host = env[variable.replace(/PORT$/, 'HOST').replace(/port$/, 'host')];
   const address = localAddress(value, host || 'localhost');
   // An empty host switches a service off, but database drivers take it for this machine.
   return host === '' && address?.server === undefined ? null : address;

@@ -2,6 +2,7 @@
  * Makes a past moment agree with itself. The facts about processes are samples, whereas events and messages are exact, so at the moment of
  * a step the last sample does not show it yet. Pure.
  */
+import { withCappedLag } from '../../supervisor/observe/capped-lag.ts';
 import type {
   MemberFacts,
   MessageFacts,
@@ -106,15 +107,6 @@ function withVote(member: MemberFacts, sampledTerm: number | null, sent: readonl
 
   const grant = sent.findLast(({ type, term, reject }) => type === 'MsgVoteResp' && term === member.term && !reject);
   return grant === undefined ? current : { ...current, vote: grant.to };
-}
-
-/** The lag is sampled less often than the indexes, so a member may have caught up since its last sample. */
-function withCappedLag(member: MemberFacts, { processes }: Observation): MemberFacts {
-  const { lag, raftIndex, clusterId } = member;
-  const last = lag.at(-1);
-  if (last === undefined || raftIndex === null) return member;
-  const indexes = processes.map((one) => (one.member?.clusterId === clusterId ? (one.member.raftIndex ?? 0) : 0));
-  return { ...member, lag: lag.with(-1, Math.min(last, Math.max(...indexes) - raftIndex)) };
 }
 
 function withRole(name: string, member: MemberFacts, { events, atMs }: Observation): MemberFacts {

@@ -236,3 +236,21 @@ describe('envRules', () => {
     expect(notCarriedOver.join()).not.toContain('hunter2');
   });
 });
+
+it("runs a Go program from its module's folder", () => {
+  const { processes } = stackOf({ Procfile: null, 'go.mod': 'module shop', 'cmd/main.go': '' });
+  expect(processes).toEqual([{ name: 'cmd', command: 'go run ./cmd', settings: { watch: ['**/*.go'] } }]);
+  expect(stackOf({ Procfile: null, 'api/go.mod': 'module shop', 'api/main.go': '' }).processes).toMatchObject([
+    { command: 'go run .', settings: { cwd: 'api' } },
+  ]);
+});
+
+it.each([
+  ['SHOP_db__port=5544', 'SHOP_db__port'],
+  ['POSTGRES_PORT=5544', 'POSTGRES_PORT'],
+  ['DATABASE_URL=postgres://localhost:5544/shop', 'DATABASE_URL'],
+])('prefers the port of %s to that of Compose', (line, env) => {
+  const compose = 'services: { db: { ports: ["5432:5432"] }, cache: { ports: ["6379:6379"] } }';
+  const { services } = stackOf({ '.env': line, 'compose.yaml': compose }).project;
+  expect(services).toEqual({ db: { env }, cache: 'localhost:6379' });
+});
