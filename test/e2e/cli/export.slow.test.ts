@@ -240,12 +240,15 @@ describe('clusterctl export', () => {
         write('Procfile', 'web: true\ndb: true\n');
         expect((await run('export', format, out, ...flags)).code).toBe(0);
         for (const name of isOld ? readdirSync(out) : [])
-          writeFileSync(join(out, name), readFileSync(join(out, name), 'utf8').replace(/ File \w{8}\./, ''));
+          writeFileSync(
+            join(out, name),
+            readFileSync(join(out, name), 'utf8').replace(/ File \w{8}\. Checksum \w{8}\./, ''),
+          );
         const copies = [`${file}.bak`, file.replace('web', 'tls')];
         for (const copy of copies) writeFileSync(join(out, copy), readFileSync(join(out, file)));
 
         write('Procfile', 'db: true\n');
-        const { code, stderr } = await run('export', format, out, ...flags);
+        const { code, stderr } = await run('export', format, out, ...flags, `--overwrite-edits=${isOld}`);
         expect(code, stderr).toBe(0);
         expect(
           readdirSync(out)

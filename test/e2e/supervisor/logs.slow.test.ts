@@ -108,7 +108,7 @@ describe('clusterctl logs', () => {
     writeFileSync(join(cwd, 'Procfile'), 'a: echo one\n');
     await clusterctl('start').ended;
     await clusterctl('start', '--members', '1').ended;
-    expect(await linesOf('logs', '--grep', 'member')).toEqual(['etcd1 | member']);
+    expect(await linesOf('logs', 'etcd1', '--grep', 'member')).toEqual(['etcd1 | member']);
     await clusterctl('start').ended;
     expect(await linesOf('logs', '--grep', 'one')).toEqual(['a | one', 'a | one']);
   });

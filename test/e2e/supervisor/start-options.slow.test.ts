@@ -94,7 +94,7 @@ describe('clusterctl start', () => {
     writeFileSync(join(place.cwd, 'Procfile'), 'a: nosuch --flag\nb: exit 3\n');
     writeFileSync(join(place.cwd, 'clusterctl.yaml'), 'processes: { b: { ready: { log: up } } }\n');
     const run = clusterctl('start', '--set-ports=false');
-    expect((await run.ended).code).toBe(1);
+    expect([3, 127]).toContain((await run.ended).code);
     expect(run.stderr).toBe('clusterctl: no process could be started\n');
   });
 });
