@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, type MockInstance, onTestFinished, vi } from 'vitest';
 import { ok } from '../../src/base/result.ts';
+import { version as release } from '../../src/base/system/version.ts';
 import { commands } from '../../src/cli/command-table.ts';
 import { command, whyDown } from '../../src/cli/commands/wait.ts';
 import { exitCode } from '../../src/cli/exit-codes.ts';
@@ -85,7 +86,7 @@ it('a wait for the exit goes on after the socket of the run is gone, as at a log
   const listening = await ControlServer.listen(socketPath(control.value, { type: 'procfile', file: procfile }), {
     answer: async () => {
       asked++;
-      const run = { version: 1, pid: 1, source: procfile, startedAt: '', history: null, faults: [] } as const;
+      const run = { version: 1, release, pid: 1, source: procfile, startedAt: '', history: null, faults: [] } as const;
       return { ok: true, status: { ...run, processes: [web] } };
     },
     follow: () => () => {},
@@ -126,7 +127,7 @@ it("in a test, a wait that could check only the health of etcd adds a warning to
   const listening = await ControlServer.listen(socketPath(control.value, { type: 'cluster', stateDir: folder }), {
     answer: async (request) => {
       requests.push(request);
-      const run = { version: 1, pid: 1, source: folder, startedAt: '', history: null, faults: [] } as const;
+      const run = { version: 1, release, pid: 1, source: folder, startedAt: '', history: null, faults: [] } as const;
       const observation = { atMs: 0, startedMs: 0, processes: [], links: [], faults: [], events: [], messages: [] };
       return { ok: true, status: { ...run, processes: [etcd] }, observation };
     },

@@ -62,6 +62,7 @@ const event = z.discriminatedUnion('type', [
     to: text,
     term: number.nullable(),
     downtimeMs: number.nullable(),
+    isLowerBound: z.literal(true).exactOptional(),
   }),
   z.object({ type: z.literal('leader-lost'), atMs: number, cluster: text, from: text, term: number.nullable() }),
   z.object({ type: z.literal('two-leaders'), atMs: number, cluster: text, members: names }),

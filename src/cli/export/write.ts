@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type ExportFile, signature } from '../../supervisor/export/application.ts';
 import { changeWarnings, membershipProblem } from '../../supervisor/export/changes.ts';
-import { isEdited, isNamedByExport, markedText, originOf } from '../../supervisor/export/own-files.ts';
+import { isEdited, markedText, originOf } from '../../supervisor/export/own-files.ts';
 import { makeFolder } from '../../supervisor/make-folder.ts';
 
 /** One of our own files has its signature within this many bytes. */
@@ -64,9 +64,7 @@ export function writeExport(
   const signed = present
     .filter((entry) => (names.has(entry.name) || entry.name.startsWith(app)) && isOurs(entry))
     .map(({ name }) => ({ name, text: readFileSync(join(folder, name), 'utf8') }));
-  const earlier = signed.filter(
-    (file) => names.has(file.name) || originOf(file, ours) === 'export' || isNamedByExport(format, file, signed),
-  );
+  const earlier = signed.filter((file) => names.has(file.name) || originOf(file, ours) === 'export');
   const kept = signed.filter((file) => !earlier.includes(file)).map(({ name }) => join(folder, name));
   const problem = force ? null : membershipProblem(earlier, files);
   if (problem !== null) {

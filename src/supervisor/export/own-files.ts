@@ -38,39 +38,6 @@ export function originOf({ name, text }: ExportFile, signature: string): 'export
   return digest === digestOf(name) ? 'export' : 'copy';
 }
 
-/** Whether the `signed` files of an export without digests show that it wrote a file of this name. */
-export function isNamedByExport(format: string, { name, text }: ExportFile, signed: readonly ExportFile[]): boolean {
-  const stem = name.replace(/\.[^.]*$/, '');
-  const linesOf = (file: Pick<ExportFile, 'text'>): readonly string[] =>
-    file.text.split('\n').map((line) => line.trim());
-  const anyHas = (line: string): boolean => signed.some((file) => linesOf(file).includes(line));
-
-  switch (format) {
-    case 'systemd':
-      return anyHas(`Wants=${name}`);
-    case 'launchd':
-      return name.endsWith('.plist') && /<key>Label<\/key>\s*<string>([^<]*)/.exec(text)?.[1] === stem;
-    case 'upstart': {
-      const isInstance =
-        /-\d+$/.test(stem) && linesOf({ text }).includes(`stop on stopping ${stem.replace(/-\d+$/, '')}`);
-      return name.endsWith('.conf') && (isInstance || anyHas(`stop on stopping ${stem}`));
-    }
-    case 'compose':
-      return signed.some((file) => file.name === 'compose.yaml' && file.text.split(/[\s"':/]+/).includes(name));
-    case 'kubernetes': {
-      const kind = /\.(?:secret|snapshot)$/.test(stem) ? 'Secret' : '(?:StatefulSet|Deployment|Job)';
-      const [, object] = new RegExp(`^kind: "?${kind}"?\\nmetadata:\\n +name: "?([^"\\n]+)`, 'm').exec(text) ?? [];
-      const asLabel = (words = ''): string => words.toLowerCase().replace(/[^a-z\d]+/g, '-');
-      return (
-        name.endsWith('.yaml') &&
-        asLabel(object?.replace(/(?<=\.snapshot)-\d+$/, '')) === asLabel(stem.replace(/\.secret$/, ''))
-      );
-    }
-    default:
-      return false;
-  }
-}
-
 function digestOf(text: string): string {
   return crc32(text).toString(16).padStart(8, '0');
 }

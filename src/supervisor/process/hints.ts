@@ -105,7 +105,7 @@ export class Hints {
       const fix =
         checked.port === spec().port ? `pass $PORT to the program, or set port: ${ports[0]}` : 'correct ready';
       this.#give(
-        `the process listens on port ${ports.join(', ')}, but its ready check uses port ${checked.port}: ${fix} in clusterctl.yaml`,
+        `the process listens on port ${ports.join(', ')}, but its ready check uses port ${checked.port}: ${fix} in clusterctl.yaml, unless it is still starting`,
       );
     }
   }

@@ -230,36 +230,33 @@ describe('clusterctl export', () => {
     ['launchd', 'app-web-1.plist'],
     ['kubernetes', 'app-web.yaml'],
     ['compose', 'app-web.env'],
-  ])(
-    "for %s, removes its own files and keeps the user's copies, also after an export of 0.9.0",
-    async (format, file) => {
-      write('.env', 'SECRET=1\n');
-      const flags = ['kubernetes', 'compose'].includes(format) ? ['--image', 'shop'] : [];
-      for (const isOld of [false, true]) {
-        const out = join(folder, `out-${isOld}`);
-        write('Procfile', 'web: true\ndb: true\n');
-        expect((await run('export', format, out, ...flags)).code).toBe(0);
-        for (const name of isOld ? readdirSync(out) : [])
-          writeFileSync(
-            join(out, name),
-            readFileSync(join(out, name), 'utf8').replace(/ File \w{8}\. Checksum \w{8}\./, ''),
-          );
-        const copies = [`${file}.bak`, file.replace('web', 'tls')];
-        for (const copy of copies) writeFileSync(join(out, copy), readFileSync(join(out, file)));
+  ])("for %s, removes its own files and keeps the user's copies, and files without a digest", async (format, file) => {
+    write('.env', 'SECRET=1\n');
+    const flags = ['kubernetes', 'compose'].includes(format) ? ['--image', 'shop'] : [];
+    for (const isOld of [false, true]) {
+      const out = join(folder, `out-${isOld}`);
+      write('Procfile', 'web: true\ndb: true\n');
+      expect((await run('export', format, out, ...flags)).code).toBe(0);
+      for (const name of isOld ? readdirSync(out) : [])
+        writeFileSync(
+          join(out, name),
+          readFileSync(join(out, name), 'utf8').replace(/ File \w{8}\. Checksum \w{8}\./, ''),
+        );
+      const copies = [`${file}.bak`, file.replace('web', 'tls')];
+      for (const copy of copies) writeFileSync(join(out, copy), readFileSync(join(out, file)));
 
-        write('Procfile', 'db: true\n');
-        const { code, stderr } = await run('export', format, out, ...flags, `--overwrite-edits=${isOld}`);
-        expect(code, stderr).toBe(0);
-        expect(
-          readdirSync(out)
-            .filter((name) => /web|tls/.test(name))
-            .sort(),
-        ).toEqual(copies.sort());
-        expect(stderr.includes('may be your copy')).toBe(isOld);
-        expect(stderr).not.toMatch(/kubectl delete.*(?:bak|tls)/);
-      }
-    },
-  );
+      write('Procfile', 'db: true\n');
+      const { code, stderr } = await run('export', format, out, ...flags, `--overwrite-edits=${isOld}`);
+      expect(code, stderr).toBe(0);
+      expect(
+        readdirSync(out)
+          .filter((name) => /web|tls/.test(name))
+          .sort(),
+      ).toEqual(isOld ? expect.arrayContaining([file, ...copies]) : copies.sort());
+      expect(stderr.includes('may be your copy')).toBe(isOld);
+      expect(stderr).not.toMatch(/kubectl delete.*(?:bak|tls)/);
+    }
+  });
 
   it('says that Compose projects with one name share their volumes, unless --app names the project', async () => {
     expect((await run('export', 'compose', 'a', '--members', '1')).stderr).toMatch(/hint: .*volumes.*--app/);

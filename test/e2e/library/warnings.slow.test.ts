@@ -89,7 +89,7 @@ it('check() names a dead member, and close() and summary() report its crash', as
   expect(summary).not.toMatch(/^etcd[13] \| /m);
 });
 
-it('a session sends new items beside warnings, and fails its close', async () => {
+it('a session sends a warning in both fields, and fails its close', async () => {
   const requests = [
     { command: 'start', members: 1 },
     { command: 'fault', fault: 'restart etcd1' },
@@ -101,7 +101,7 @@ it('a session sends new items beside warnings, and fails its close', async () =>
   expect(stdout.split('\n').map((line) => JSON.parse(line))).toMatchObject([
     { ok: true, warnings: [] },
     { ok: true, warnings: [] },
-    { ok: true, warnings: [], qualifiers: [{ level: 'warning', code: 'fault-already-over' }] },
+    { ok: true, warnings: [expect.any(String)], qualifiers: [{ level: 'warning', code: 'fault-already-over' }] },
     { ok: false, warnings: [], code: 'inconclusive' },
   ]);
 });
