@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { parseDocument } from 'yaml';
+import { type Document, isMap, parseDocument } from 'yaml';
 import { crc32 } from '../../base/crc32.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { scenarioProblems } from '../runner/lint/lint.ts';
@@ -27,6 +27,8 @@ const incidentalKeys = [
   'seed',
   'rounds',
   'cwd',
+  'relativeTo',
+  'failOnWarnings',
   'awaitCalls',
   'awaitEtcd',
   'passwordsFrom',
@@ -118,6 +120,19 @@ function contentsOf(text: string): Contents {
   const document = parseDocument(text, { schema: 'failsafe' });
   // The rate of a sequence follows from the measured election timeout.
   if (document.hasIn(['load', 'rate'])) document.deleteIn(['load', 'rate']);
+  deleteStatedDefaults(document);
   const entries = Object.entries(document.toJS() ?? {});
   return Object.fromEntries(entries.filter(([key]) => !incidentalKeys.includes(key)));
+}
+
+/** Found scenarios of 0.11.0 state two settings that have become the default. */
+function deleteStatedDefaults(document: Document): void {
+  if (document.getIn(['cluster', 'recovery']) === 'etcd') document.deleteIn(['cluster', 'recovery']);
+  const [cluster, actions] = [document.get('cluster'), document.get('actions')];
+  if (isMap(cluster) && cluster.items.length === 0) document.delete('cluster');
+  for (const { value: action } of isMap(actions) ? actions.items : []) {
+    const atomic = isMap(action) ? action.get('atomic') : null;
+    if (isMap(action) && isMap(atomic) && atomic.delete('strict') && atomic.items.length === 0)
+      action.set('atomic', 'true');
+  }
 }

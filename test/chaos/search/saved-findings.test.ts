@@ -1,6 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Replay } from '../../../src/chaos/search/finding-list.ts';
 import type { Failure, Phase } from '../../../src/chaos/search/phase.ts';
@@ -60,4 +60,24 @@ it('recognizes a saved finding with another election timeout and rate', () => {
   const saved = new SavedFindings(folder, subject);
   expect(saved.fileWith({ steps })).toBe(file);
   expect(saved.fileWith({ steps, electionTimeoutMs: 2_500, perSecond: 20 })).toBe(file);
+});
+
+it.each([
+  ['a copy from the evidence of a search', (text: string) => `${text}relativeTo: command\n`],
+  [
+    'a finding of 0.11.0',
+    (text: string) =>
+      text.replace('atomic: true', 'atomic: { strict: true }').replace('members: 3', 'members: 3, recovery: etcd'),
+  ],
+])('recognizes %s', (_, change) => {
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const text = 'run: ./shop\ncluster: { members: 3 }\nactions: { pay: { exec: ./pay, atomic: true } }';
+  const flags = { etcd: null, members: null, procfile: null, formation: null };
+  const subject = { file: resolve('shop.yaml'), text, scenario: scenarioOf(text), flags };
+  const [file, steps] = [join(folder, 'found.yaml'), [{ fault: 'restart app' }]];
+  const written = scenarioText(subject, { steps, seed: 1, cwd: process.cwd() });
+  expect(change(written)).not.toBe(written);
+  writeFileSync(file, change(written));
+  expect(new SavedFindings(folder, subject).fileWith({ steps })).toBe(file);
 });
