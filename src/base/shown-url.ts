@@ -35,6 +35,8 @@ const passwordPatterns = [
   // An API key as the user name, without a password.
   /((?:--user[ =]|\s-u )["']?)([\w.-]{16,})(?=:(?:[\s"']|$))/g,
   /("password": *")((?:[^"\\\n]|\\.)+)/gi,
+  // The same within double quotes of a shell, or within another JSON string.
+  /(\\"password\\{1,7}": *\\{1,7}")([^"\\\n]+)/gi,
   // An object as Node or Python prints it.
   /(\bpassword'?: ')((?:[^'\\\n]|\\.)+)/gi,
   new RegExp(`((?:password|passwd)=|--(?:new-user-)?password +)${value}`, 'gi'),

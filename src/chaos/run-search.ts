@@ -48,7 +48,9 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
   try {
     const lab = new ProcessLab(request, deadline);
     if (scenario.actions.some(({ atomic }) => atomic !== null))
-      note('each action runs many times, and will leave test rows in the database, some of them half done');
+      note(
+        'each action runs many times, and will leave test rows, some of them half done, in any database that is not private',
+      );
     listener.watch(() => 'a run without faults');
     const baseline = await learn(subject, lab);
     const topology = baseline?.result.topology;

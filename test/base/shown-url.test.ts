@@ -24,6 +24,7 @@ it.each([
   'user add bob:***',
   'PGPASSWORD=*** psql',
   'etcdctl --password *** get a',
+  String.raw`curl -d "{\"id\":\"$ID\",\"password\":\"***\"}" localhost`,
 ])('masks the password in %s', (masked) => {
   for (const password of ['secret', "it's", 'a@b:c'])
     expect(maskPasswords(masked.replace('***', password))).toBe(masked);

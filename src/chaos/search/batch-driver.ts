@@ -249,7 +249,9 @@ export class BatchDriver implements Driver {
       failed: (entry) => ledger.settle(entry, { ...seen, outcome: 'failed' }),
       retry: (entry) => ledger.retry(entry, { ...seen, outcome: phase.isLenient ? 'not-tried' : 'inconclusive' }),
       'too-short': (entry) => ledger.settle(entry, { ...seen, outcome: 'not-tried' }),
-      missed: (entry) => ledger.settle(entry, missed),
+      // On a busy machine, the application may have been too slow to meet the fault.
+      missed: (entry) =>
+        phase.isLenient && entry.essential !== undefined ? ledger.retry(entry, missed) : ledger.settle(entry, missed),
       'retry-miss': (entry) => ledger.retry(entry, missed),
     };
     for (const [at, entry] of batch.entries()) settlers[verdicts[at] ?? 'unrun'](entry);

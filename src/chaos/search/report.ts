@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { counted, firstOf } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { plainText } from '../../base/plain-text.ts';
-import { qualifierLine } from '../../base/qualifier.ts';
+import { qualifierLine, textsOf } from '../../base/qualifier.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
 import { excerptLines, outputTitle, rerunPlace } from '../evidence/causes.ts';
@@ -116,7 +116,7 @@ function findingSection(finding: Finding, at: number, result: Exploration): Mark
   return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
 ${(finding.writes ?? finding.race) === undefined ? html`<p>${withCode(detail)}</p>` : null}
 <pre class="command">${runCommand([finding], result)}</pre>
-<p class="note">This repeats it${rerunPlace(result)}.</p>
+<p class="note">This repeats it${rerunPlace(result)}.${textsOf(result.qualifiers, 'incomplete-scenario').map((text) => ` But ${text}.`)}</p>
 ${cause.length === 0 ? null : html`<pre>${cause.join('\n')}</pre>`}
 ${whole.length === 0 ? null : html`<details><summary>All operations and file calls</summary><pre>${whole.join('\n')}</pre></details>`}
 ${finding.calls === undefined ? null : callDiagram(finding.calls)}

@@ -167,7 +167,9 @@ async function logIn(address: Address, hasTls: boolean, login: Login): Promise<R
     if (codeOf(error) === missingDatabase && login.database !== 'postgres')
       return logIn(address, hasTls, { ...login, database: 'postgres' });
     const reason = plainText(messageOf(error));
-    return err(`cannot log in as ${plainText(login.user)} (${reason}): give its service the right user and password`);
+    return err(
+      `cannot log in as ${plainText(login.user)} (${reason}): give its service the right user and password, as in user: $DB_USER, password: $DB_PASSWORD`,
+    );
   } finally {
     await client.end();
   }

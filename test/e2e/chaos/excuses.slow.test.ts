@@ -78,6 +78,6 @@ describe.concurrent('a run', { timeout: 180_000 }, () => {
     const { chaos } = shop(test, probes, 'explore: { only: [kill db], except: [all], hold: 1s }');
     const output = await chaos('explore a.yaml --jobs 1', 1);
     expect(output).toContain('strict gets a wrong answer when db.1 is killed');
-    expect(output).toMatch(/probe lax: \d+ wrong answers? excused/);
+    expect(output).toMatch(/probe lax: \d+ failed attempts? tolerated/);
   });
 });

@@ -67,9 +67,11 @@ export function databaseFaultsOf(
     };
     const mayWrite = ({ inSteps, isEncrypted }: CallFacts): boolean =>
       inSteps === 'writes' || (inSteps !== undefined && isEncrypted === true && actions.length > 0);
+    // A failover spares nobody, and a worker that has only read so far may write later.
+    const failedOver = own.filter((call) => writing.includes(call) || whyNoFailover([call], calls) === undefined);
     const isUsed = own.some(({ inSteps }) => inSteps !== undefined);
     return [
-      ...(writing.length === 0 ? [] : [faultOf('failover', writing, writing.some(mayWrite))]),
+      ...(writing.length === 0 ? [] : [faultOf('failover', failedOver, writing.some(mayWrite))]),
       ...(actions.length === 0 ? [] : [faultOf('restart', own, isUsed), faultOf('silence', own, false)]),
     ];
   });

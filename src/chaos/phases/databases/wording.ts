@@ -112,15 +112,15 @@ function hintOf({ type, server }: DatabaseFault, failure: Failure<DatabaseFault>
   const calls = failure.ran.result.topology?.calls.filter((call) => call.server === server) ?? [];
   const errors = calls.flatMap(({ readOnly }) => readOnly?.error ?? []).slice(0, 1);
   return [
-    ...errors.map((error) => `a write got: ${plainText(error)}`),
-    `check the role when connecting, drop a connection on that error, or give connections a lifetime below ${formatMs(limitMsOf(failure, scenario))}`,
+    ...errors.map((error) => `the first refused write got: ${plainText(error)}`),
+    failure.symptom.severity === 'crash'
+      ? 'catch that error and connect again, or check the role when connecting'
+      : `check the role when connecting, drop a connection on that error, or give connections a lifetime below ${formatMs(limitMsOf(failure, scenario))}`,
     `if ${server} never fails over behind one address in production, as Aurora, RDS and ElastiCache do, leave this trial out with --except '${verbs.failover} ${server}'`,
   ].join('\n');
 }
 
-/**
- * Returns how long the failed probe or action may take to work again. After a crash, that time is the shortest limit.
- */
+/** Returns how long the failed probe or action may take to work again. After any other failure, that is the shortest limit. */
 function limitMsOf({ symptom }: Failure<DatabaseFault>, { probes, actions }: Scenario): number {
   const limits = [
     ...probes.flatMap((probe) =>

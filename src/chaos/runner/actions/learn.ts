@@ -25,6 +25,7 @@ const shortWindowMs = 50;
 /** A timer exceeds its rate by this factor in at most a quarter of all executions, and so rarely in three of three. */
 const excessFactor = 4;
 
+const timeoutAdvice = "if its process starts slowly, give that a ready check; otherwise raise the action's timeout";
 const repeatAdvice =
   'it must be repeatable: put $CLUSTERCTL_ACTION_ID, which is unique to each execution, into names that must be unique';
 
@@ -39,7 +40,7 @@ interface CleanExecution {
 export async function learnProfile(action: ScenarioAction): Promise<Result<Profile, string>> {
   // The first execution opens connections and fills caches, so its calls are not typical.
   const first = await cleanExecution(action, longWindowMs);
-  if (!first.ok) return err(`${first.error}; ${repeatAdvice}`);
+  if (!first.ok) return first;
   const checkedMs = action.context.clock.monotonicMs();
   const checks = await action.checkExpectations();
   const unmet = checks.find(({ outcome }) => outcome !== 'passed');
@@ -56,7 +57,7 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
   const executions: CleanExecution[] = [];
   for (let count = 1; executions.length < cleanExecutions; count++) {
     const execution = await cleanExecution(action, windowMs);
-    if (!execution.ok) return err(`${execution.error}; ${repeatAdvice}`);
+    if (!execution.ok) return execution;
     executions.push(execution.value);
     // A worker that starts slowly does the work of the first executions during a later one.
     if (
@@ -184,7 +185,10 @@ async function cleanExecution(action: ScenarioAction, windowMs: number): Promise
   await action.prepareExecution();
   const read = await action.startTrace();
   const { execution, attempt, tookMs } = await action.runWhenListening();
-  if (attempt.type !== 'passed') return err(`${action.plan.name} ${outcomeText(attempt)} without any fault`);
+  if (attempt.type !== 'passed') {
+    const advice = attempt.code === 'timeout' ? timeoutAdvice : repeatAdvice;
+    return err(`${action.plan.name} ${outcomeText(attempt)} without any fault; ${advice}`);
+  }
   const endMs = Math.max(tookMs, (await read()).at(-1)?.atMs ?? 0);
   await pause(windowMs, action.context.interrupted, action.context.clock);
   return ok({ id: execution.id, trace: await read(), endMs });

@@ -33,7 +33,7 @@ const worksInARow = 5;
 /** A single failure after the limit may be the first use of an idle connection, which the application then drops. */
 const lateFailuresMax = 2;
 const pauseMs = 100;
-/** An execution may take this many times as long as the slowest one before the fault. */
+/** An execution may take this many times as long as the median before the fault. The slowest may have waited for a server's boot. */
 const slownessFactor = 3;
 /** What a request gets beyond that, once an earlier one has hung. */
 const afterHangMs = 2_000;
@@ -47,7 +47,8 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
   const fromMs = clock.monotonicMs();
   const faultMs = faults.periods.at(-1)?.fromMs ?? fromMs;
   const unfaulted = action.executions.filter(({ isFaulted }) => !isFaulted);
-  const usualMs = slownessFactor * Math.max(0, ...unfaulted.map((execution) => execution.toMs - execution.fromMs));
+  const durations = unfaulted.map((execution) => execution.toMs - execution.fromMs).toSorted((a, b) => a - b);
+  const usualMs = slownessFactor * (durations[(durations.length - 1) >> 1] ?? 0);
   const calls = () => run.observer.observation().calls ?? [];
 
   const results: ActionResult[] = [];

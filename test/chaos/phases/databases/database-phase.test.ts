@@ -39,6 +39,11 @@ it.each<[string, readonly CallFacts[], readonly string[]]>([
     [writes('worker', 'db'), writes('web', 'db'), writes('web', 'cache')],
     ['web=db,worker=db', 'web=cache'],
   ],
+  [
+    'one that also hits a process which has only read so far',
+    [writes('web', 'db'), { ...call('worker', 'db'), protocol: 'postgres' }],
+    ['web=db,worker=db'],
+  ],
   ['none for a server that is only read', [{ ...call('web', 'db'), protocol: 'postgres' }], []],
   ['one if TLS hides the writes', [{ ...call('web', 'db'), protocol: 'postgres', isEncrypted: true }], ['web=db']],
   ['none for the writes of a task', [writes('seed', 'db')], []],
@@ -121,7 +126,9 @@ describe('a failure after a managed failover', () => {
   it.each([stuck, crash])('fails the search, and says how to leave the trial out ($code)', async (report) => {
     const { outcome, findings } = await search(onlyInFailover(report));
     expect([outcome, findings.length]).toEqual(['failed', 1]);
-    expect(findings[0]?.hint).toMatch(/lifetime below 4s\n.*never fails over.*--except 'stale-primary db'$/);
+    expect(findings[0]?.hint).toMatch(
+      /(?:lifetime below 4s|^catch that error.*)\n.*never fails over.*--except 'stale-primary db'$/,
+    );
   });
 
   it('names only the processes with a connection on which a write was refused', async () => {
@@ -203,6 +210,12 @@ it.each([
     expect([result.summary, ...result.caveats].join()).toMatch(/no connection was made read-only.* an action /);
   },
 );
+
+it('repeats an essential failover whose first try had no effect, as on a busy machine', async () => {
+  const reports: CheckReport[] = [{ kind: 'run', outcome: 'inconclusive', code: 'undecided', detail: noEffect }];
+  const result = await search((steps) => (steps.includes('stale-primary') ? reports.splice(0) : []));
+  expect([result.outcome, result.trials[0]?.outcome]).toEqual(['passed', 'passed']);
+});
 
 it.each<[string, readonly CallFacts[]]>([
   ["MySQL's protocol", [writes('web', 'db', { protocol: 'mysql' })]],

@@ -17,12 +17,14 @@ interface Stack {
   behave(count: number, ms: number): Behaviour;
   readonly readOnly?: ReadOnlyFacts;
   readonly dropsPackets?: boolean;
+  /** The durations of the executions before the fault. */
+  readonly earlierMs?: readonly number[];
 }
 
 const missing = { title: '', written: [], missing: [], doubled: [] } as unknown as WriteComparison;
 
 /** Runs the step after `silence`, with a `settleWithin` of 10 s. An execution takes 20 ms. */
-function recovered({ behave, readOnly, dropsPackets = true }: Stack) {
+function recovered({ behave, readOnly, dropsPackets = true, earlierMs = [] }: Stack) {
   const clock = new ManualClock();
   const stalls = new Stalls(clock);
   stalls.start();
@@ -38,6 +40,10 @@ function recovered({ behave, readOnly, dropsPackets = true }: Stack) {
   const tracer = new CallTracer({ participants: [], relay: null, supervisor: { processes: [] } }, clock, false);
   const action = new ScenarioAction(plan, [], context as unknown as ActionContext, tracer);
   const behaviours: Behaviour[] = [];
+  const earlier = earlierMs.map(
+    (toMs) => ({ id: -1, outcome: 'succeeded', isFaulted: false, fromMs: 0, toMs }) as const,
+  );
+  Object.defineProperty(action, 'executions', { value: earlier });
   vi.spyOn(action, 'untilListening').mockResolvedValue(ok(undefined));
   vi.spyOn(action, 'run').mockImplementation(async (extraMs = 0) => {
     const fromMs = clock.monotonicMs();
@@ -111,4 +117,12 @@ it.for<[string, Stack, object | null]>([
 it('measures the time until the first of the executions that work in a row', async () => {
   const { downMs } = await recovered({ behave: (count, ms) => (count === 3 || ms > 2_000 ? 'works' : 'fails') });
   expect(Math.round(downMs / 1_000)).toBe(2);
+});
+
+it("does not take an execution that has waited for a server's boot for a usual one", async () => {
+  const { detail } = await recovered({
+    behave: (count) => (count === 0 ? 'hangs' : 'works'),
+    earlierMs: [25_000, 100, 100],
+  });
+  expect(detail).toContain('no response in 10.3 s');
 });
