@@ -66,6 +66,7 @@ export class Journal {
     judge: (failure: CallFailure) => OperationOutcome = outcomeOf,
   ): Promise<Response | null> {
     const call = this.now();
+    const acknowledge = ['put', 'delete', 'txn'].includes(request.type) ? this.#tally.beginWrite() : null;
     const answer = await send();
     const times = { client, call, return: this.now() };
     if (!answer.ok) {
@@ -73,6 +74,7 @@ export class Journal {
       this.note({ ...request, ...times, outcome: judge(answer.error) });
       return null;
     }
+    acknowledge?.();
     const { revision = 0, raftTerm = 0 } = answer.value.header ?? {};
     this.#revision = Math.max(this.#revision, revision);
     this.succeededTypes.set(client, (this.succeededTypes.get(client) ?? new Set<string>()).add(request.type));
@@ -86,7 +88,6 @@ export class Journal {
     const { type, outcome, call } = operation;
     if (outcome === 'ok') this.succeededMs.set(type, Math.max(call, this.succeededMs.get(type) ?? 0));
     this.#tally.add(outcome);
-    if (outcome === 'ok' && (type === 'put' || type === 'delete' || type === 'txn')) this.#tally.add('written');
     this.#file.write(operation);
   }
 

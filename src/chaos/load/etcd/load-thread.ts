@@ -149,9 +149,7 @@ export class LoadThread {
     });
   }
 
-  /** Returns a function that says whether a write was acknowledged since this call. */
   watchWrites(): () => boolean {
-    const before = this.tally.written;
-    return () => this.tally.written > before;
+    return this.tally.watchWrites();
   }
 }

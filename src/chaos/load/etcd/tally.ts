@@ -2,7 +2,8 @@
 import type { LoadTally } from './api.ts';
 import type { OperationOutcome } from './outcome.ts';
 
-const places = { ok: 0, failed: 1, unknown: 2, missed: 3, written: 4 } as const;
+/** `watches` counts the calls of `watchWrites`. `written` is that count when the newest acknowledged write was sent. */
+const places = { ok: 0, failed: 1, unknown: 2, missed: 3, watches: 4, written: 5 } as const;
 
 export class Tally implements LoadTally {
   readonly memory: SharedArrayBuffer;
@@ -13,7 +14,7 @@ export class Tally implements LoadTally {
     this.#counts = new Uint32Array(memory);
   }
 
-  add(what: OperationOutcome | 'missed' | 'written'): void {
+  add(what: OperationOutcome | 'missed'): void {
     Atomics.add(this.#counts, places[what], 1);
   }
 
@@ -29,9 +30,21 @@ export class Tally implements LoadTally {
     return Atomics.load(this.#counts, places.unknown);
   }
 
-  /** The acknowledged writes, which `ok` includes. */
-  get written(): number {
-    return Atomics.load(this.#counts, places.written);
+  /** Call this before a write is sent, and the returned function when the write is acknowledged. */
+  beginWrite(): () => void {
+    const watches = Atomics.load(this.#counts, places.watches);
+    return () => {
+      if (watches > Atomics.load(this.#counts, places.written)) Atomics.store(this.#counts, places.written, watches);
+    };
+  }
+
+  /**
+   * Returns a function that says whether a write that was sent after this call has been acknowledged. An earlier write
+   * may have been committed before a fault, and shows no recovery.
+   */
+  watchWrites(): () => boolean {
+    const earlier = Atomics.add(this.#counts, places.watches, 1);
+    return () => Atomics.load(this.#counts, places.written) > earlier;
   }
 
   get missed(): number {

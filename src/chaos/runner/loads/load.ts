@@ -17,7 +17,7 @@ export interface Load extends Partial<FailoverClient & MemberClient> {
   start(): Promise<void>;
   /** Replaces `start`. Resolves to a member that has acknowledged a write, or to an error. Null if it cannot write to all. */
   tryWrites?(members: readonly string[]): Promise<Result<string, string> | null>;
-  /** Returns a function that says whether a write was acknowledged since this call. Absent if only the history tells. */
+  /** Returns a function that says whether a write that was sent after this call has been acknowledged. Absent if only the history tells. */
   watchWrites?(): () => boolean;
   /** Wraps the execution of each fault step, for a load that has to prepare for it. */
   aroundFault?: AroundFault;
