@@ -395,7 +395,11 @@ export class RunningCluster implements Cluster {
       if (load === null) throw new ClusterError('refused', 'there is nothing to check: call load() first');
       const judgeGaps = (gaps: readonly Span[]) =>
         this.#supervisor.judgeGaps({ tookMs: monotonicMs() - load.startMs, gaps });
-      if (writeGapMs !== null && (await judgeGaps([]))?.holdsHeal) await load.untilWritten(writeGapMs);
+      const before = writeGapMs === null ? null : await judgeGaps([]);
+      if (writeGapMs !== null && before?.holdsHeal) {
+        if (before.slowing.length > 0) await this.#execute({ type: 'heal', ids: before.slowing });
+        await load.untilWritten(writeGapMs);
+      }
       await this.heal();
       await this.#judgeEnd();
       await this.#requireMembers(load);

@@ -12,6 +12,7 @@ import type { FaultController } from '../faults/control/controller.ts';
 import { isSeenGap } from '../faults/links/link-gaps.ts';
 import { checkFaultCommand } from '../faults/planning/check-command.ts';
 import { parseFault } from '../faults/planning/parse.ts';
+import type { FaultCommand } from '../faults/table.ts';
 import type { Warn } from '../supervisor/commands.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
@@ -73,6 +74,7 @@ export interface ControlledRun extends WatchedRun {
   unreachedVariables(names: readonly string[]): Promise<readonly string[]>;
   execute(request: ControlRequest, warn: Warn): Promise<Result<null, string>>;
   onWaited(request: WaitedRequest): void;
+  beforeFaultCommand(command: FaultCommand): Promise<void>;
   reportOnce(item: Qualifier): void;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
   scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
@@ -155,6 +157,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   const executeFault = async (request: FaultRequest): Promise<ControlReply> => {
     const command = request.fault === undefined ? parseFault(request.words) : checkFaultCommand(request.fault);
     if (!command.ok) return command;
+    await run.beforeFaultCommand(command.value);
     const execute = () => faults.execute(command.value);
     const done = await (command.value.type === 'list' ? execute() : requests.track(execute));
     if (!done.ok) return { ok: false, error: done.error };

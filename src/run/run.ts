@@ -13,6 +13,7 @@ import type { Platform } from '../base/system/platform.ts';
 import type { FaultController } from '../faults/control/controller.ts';
 import { removalWarnings } from '../faults/declared/removal-notes.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
+import type { FaultCommand } from '../faults/table.ts';
 import type { Warn } from '../supervisor/commands.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
 import { containerAddresses, withContainers } from '../supervisor/containers/container-addresses.ts';
@@ -89,6 +90,8 @@ export class Run {
   refusal: string | null = null;
   /** Gets each timed `clusterctl wait` that has just succeeded. */
   onWaited: (request: WaitedRequest) => void = () => {};
+  /** Is awaited before each fault command that comes through the control socket. */
+  beforeFaultCommand: (command: FaultCommand) => Promise<void> = async () => {};
   /** Notices calls to the development copies of a test's entries, once `watchDevelopment` has been called. */
   readonly calls: CallWatch;
   /** Tells the user. Unlike the host's own `report`, this function ends a test at a harmful blocker. */

@@ -214,6 +214,7 @@ class ScenarioRun {
       failovers,
       steering: { members, progress, around: this.#load.aroundSequence },
     });
+    run.beforeFaultCommand = (command) => this.#steps.beforeFaultCommand(command);
     this.#startup = new Startup(request, this.#context, {
       run: (steps) => this.#carryOut(steps),
       awaitAimedKills: () => this.#steps.awaitAimedKills(),

@@ -50,6 +50,8 @@ export interface LoadGaps {
 export interface GapVerdict {
   /** Whether writes must succeed under the active faults, so that their heal waits for a write. */
   readonly holdsHeal: boolean;
+  /** The ids of the faults that end before that wait. */
+  readonly slowing: readonly string[];
   /** For each gap, the result of `gapEndedByHeal`. */
   readonly clauses: readonly (string | null)[];
 }
@@ -112,8 +114,10 @@ export class TestJudge {
     const { records } = this.#faults.timeline;
     const judge = whileQuorumIsLeft([etcdCluster], topologyOf(this.#run));
     const toRunClock = runClock(this.#clock.monotonicMs() - tookMs);
+    const heal = pendingHeal(records, 'all');
     return {
-      holdsHeal: pendingHeal(records, 'all')?.isNeedless(judge) === true,
+      holdsHeal: heal?.isNeedless(judge) === true,
+      slowing: heal?.slowing ?? [],
       clauses: gaps.map(({ fromMs, toMs }) =>
         gapEndedByHeal({ check: 'history', fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) }, records, judge),
       ),

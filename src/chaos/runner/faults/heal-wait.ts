@@ -17,6 +17,8 @@ export interface AwaitedGap {
 export interface PendingHeal {
   /** When the last of the active faults began, on the clock of the run. */
   readonly lastFaultMs: number;
+  /** The ids of the faults in this heal that slow or drop traffic. They end before any wait: under them, nothing may be able to recover. */
+  readonly slowing: readonly string[];
   /** Whether a correct system recovers without this heal, by the rule of a check. */
   isNeedless(judge: GapJudge): boolean;
 }
@@ -33,8 +35,11 @@ export function pendingHeal(records: readonly FaultRecord[], ids: readonly strin
   const faults = active.map(({ fault }) => fault);
   const held = faults.filter(({ id, healsMs }) => healsMs === null && (ids === 'all' || ids.includes(id)));
   if (held.length === 0 || active.some(isMeantToStop)) return null;
+  // A fault that is healed alone is itself the one under test.
+  const slowing = held.some(({ harm }) => harm !== 'slows') ? held.filter(({ harm }) => harm === 'slows') : [];
   return {
     lastFaultMs: Math.max(...active.map(({ fromMs }) => fromMs)),
-    isNeedless: (judge) => held.some((fault) => judge(fault, faults)),
+    slowing: slowing.map(({ id }) => id),
+    isNeedless: (judge) => held.some((fault) => !slowing.includes(fault) && judge(fault, faults)),
   };
 }

@@ -37,6 +37,8 @@ export interface FaultStepTools {
   readonly failovers: Pick<Failovers, 'of' | 'restMs'> | undefined;
   readonly members: MemberSteps | undefined;
   isInSequence(): boolean;
+  /** Resolves when the checks have recovered under this fault, or have missed their limits. */
+  beforeHeal(id: string): Promise<void>;
 }
 
 export class FaultSteps {
@@ -82,6 +84,7 @@ export class FaultSteps {
       return { outcome: 'inconclusive', detail: `${injected.detail}; but ${reason}` };
     }
     const seen = await untilFailover(failover, { minMs, maxMs }, this.#context);
+    if (!task.staysDown && seen.warning === undefined) await this.#tools.beforeHeal(id);
     const healed = task.staysDown ? null : await this.#context.run.faults.execute({ type: 'heal', ids: [id] });
     if (healed?.ok === false) return { outcome: 'inconclusive', detail: healed.error };
     return { ...seen, outcome: 'passed', detail: `${injected.detail}; ${seen.detail}` };

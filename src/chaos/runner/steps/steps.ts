@@ -8,6 +8,7 @@ import { ok, type Result } from '../../../base/result.ts';
 import { groupIn } from '../../../faults/model/target-resolver.ts';
 import { targetsOf } from '../../../faults/planning/plan.ts';
 import { type FaultCommand, isInjection, verbOf } from '../../../faults/table.ts';
+import type { FaultFacts } from '../../../supervisor/observe/model.ts';
 import type { StateCaption } from '../../recording/format.ts';
 import type { CheckReport, Span, StepResult } from '../../result/result.ts';
 import { pastSnapshot } from '../../scenario/scenario.ts';
@@ -84,7 +85,13 @@ export class StepRunner {
       steering,
     } = tools;
     const isInSequence = () => this.#try !== null;
-    this.#faults = new FaultSteps(context, { aroundFault, failovers, members: steering?.members, isInSequence });
+    this.#faults = new FaultSteps(context, {
+      aroundFault,
+      failovers,
+      members: steering?.members,
+      isInSequence,
+      beforeHeal: (id) => this.#untilChecksRecover([id]),
+    });
     this.#steering = steering;
     this.#clock = context.clock;
     this.#untilStarted = untilStarted;
@@ -183,6 +190,12 @@ export class StepRunner {
     return ok(undefined);
   }
 
+  /** Resolves when a command may run, of a step or of a script: one that ends a fault waits for the checks. */
+  async beforeFaultCommand(command: FaultCommand): Promise<void> {
+    const ids = this.#healedBy(command);
+    if (ids.length > 0) await this.#untilChecksRecover(ids);
+  }
+
   /** A sequence and a search time their faults themselves. */
   async #untilChecksRecover(ids: readonly string[] | 'all'): Promise<void> {
     const context = this.#context;
@@ -200,6 +213,10 @@ export class StepRunner {
     };
     const text = problemOf();
     if (text === null) return;
+    if (heal !== null && heal.slowing.length > 0) {
+      await this.#rechecks.beforeHeal();
+      await context.run.faults.execute({ type: 'heal', ids: heal.slowing });
+    }
     this.#progress.begin(text, 0);
     await context.until(Number.POSITIVE_INFINITY, problemOf);
   }
@@ -207,8 +224,11 @@ export class StepRunner {
   /** Returns the faults that a command heals. The target of `resume` may be a role, so it stands for each pause. */
   #healedBy(command: FaultCommand): readonly string[] | 'all' {
     if (command.type === 'heal') return command.ids;
-    const pauses = this.#context.faults.timeline.active.filter(({ fault }) => fault.type === 'pause');
-    return command.type === 'resume' ? pauses.map(({ fault }) => fault.id) : [];
+    const isEnded = ({ type, targets }: FaultFacts): boolean =>
+      command.type === 'restart'
+        ? ['kill', 'stop', 'pause'].includes(type) && targets.includes(command.target)
+        : command.type === 'resume' && type === 'pause';
+    return this.#context.run.faults.faults().flatMap((fault) => (isEnded(fault) ? fault.id : []));
   }
 
   /** Completes the result of each step that has aimed a kill, when the kill's file call has come or is overdue. */
@@ -293,8 +313,7 @@ export class StepRunner {
   /** `dueMs` is the time of the step's `at`, which earlier steps may have overrun. */
   async #single(step: PlannedStep, task: Single, dueMs: number | null): Promise<void> {
     const startMs = this.#clock.monotonicMs();
-    if (task.type === 'fault' && !isInjection(task.command))
-      await this.#untilChecksRecover(this.#healedBy(task.command));
+    if (task.type === 'fault') await this.beforeFaultCommand(task.command);
     this.#progress.begin(step.text, step.line);
     if (task.type === 'fault')
       await (isInjection(task.command) ? this.#rechecks.beforeFault() : this.#rechecks.beforeHeal());

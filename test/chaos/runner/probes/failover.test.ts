@@ -43,6 +43,8 @@ async function run(text: string, stack: Stack) {
   /** From then on, the application uses b. */
   let usedFromMs = Number.POSITIVE_INFINITY;
 
+  const heals: (readonly string[] | 'all')[] = [];
+
   function promote(): void {
     if (!down.has('a')) return;
     cluster.elect('b');
@@ -57,7 +59,8 @@ async function run(text: string, stack: Stack) {
     });
   }
   async function execute(command: FaultCommand) {
-    if (command.type === 'heal') heal();
+    if (command.type === 'heal') heals.push(command.ids);
+    if (command.type === 'heal' || command.type === 'restart') heal();
     else {
       await pause(10, never, clock);
       cluster.inject(formatFault(command));
@@ -99,7 +102,7 @@ async function run(text: string, stack: Stack) {
   const [probe] = await clock.run(perform());
   const [fault] = context.faults.periods;
   const faultMs = (fault?.toMs ?? 0) - (fault?.fromMs ?? 0);
-  return { ...probe, codes, faultMs, steps: steps.results.map(({ outcome }) => outcome), ...probes.results[0] };
+  return { ...probe, codes, faultMs, heals, steps: steps.results.map(({ outcome }) => outcome), ...probes.results[0] };
 }
 
 const readme = '{ fault: kill a }, { wait: new-leader }';
@@ -112,6 +115,8 @@ describe('the heal of a fault without for', () => {
   it.each<[string, string, Stack]>([
     ['after the last step', readme, stuck],
     ['in a step', `${readme}, { fault: heal --all }, { wait: 3s }`, stuck],
+    ['by a restart', `${readme}, { fault: restart a }, { wait: 3s }`, stuck],
+    ['after until: failover', '{ fault: kill a, until: failover, for: 30s }, { wait: 3s }', stuck],
     ['before the first failed request', '{ fault: kill a }, { fault: heal --all }', stuck],
     ['that would release a waiting request', readme, { ...stuck, hangs: true }],
     ['although a quorum is left', readme, { ...stuck, members: ['a', 'b', 'c'], traits: { mayBeRaft: true } }],
@@ -119,6 +124,11 @@ describe('the heal of a fault without for', () => {
     const { outcome, faultMs } = await run(`steps: [${steps}]`, stack);
     expect(outcome).toBe('failed');
     expect(faultMs).toBeLessThan(9_000);
+  });
+
+  it('ends a slow link first, because that may keep a correct system from recovering', async () => {
+    const { heals } = await run('steps: [{ fault: kill a }, { fault: delay 2s }, { fault: heal --all }]', following);
+    expect(heals.slice(0, 2)).toEqual([[expect.stringContaining('delay')], 'all']);
   });
 
   it('gives a fair scenario its limit from the failover on', async () => {
