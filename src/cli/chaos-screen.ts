@@ -40,9 +40,9 @@ export class ChaosScreen {
     this.#isQuiet = false;
   }
 
-  open(file: string, seed: number): void {
+  open(file: string, seed: number, round?: string): void {
     this.#startMs = clockMs();
-    this.#print(`${file} with seed ${seed}`);
+    this.#print(`${file}${round === undefined ? '' : `, ${round},`} with seed ${seed}`);
   }
 
   begin(text: Redacted<string>): void {

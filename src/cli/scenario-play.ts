@@ -40,6 +40,8 @@ export interface PlayOptions {
   readonly discardsData: boolean;
   /** The evidence folder. If null, a temporary folder is used, and kept only if the scenario does not pass. */
   readonly keptIn: string | null;
+  /** Such as `round 2 of 8`, if the scenario has `rounds`. */
+  readonly round?: string | undefined;
   readonly screen: ChaosScreen;
   readonly audience?: Audience;
   readonly interrupted: AbortSignal;
@@ -93,7 +95,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       return { type: 'usage', result: noVerdict() };
     }
     writeFileSync(join(folder, 'scenario.yaml'), redactor.values(withoutPasswords(file.text)));
-    screen.open(file.file, options.seed);
+    screen.open(file.file, options.seed, options.round);
     const { seed, flags, failsFast, lingerMs, discardsData } = options;
     const request = { scenario: file.scenario, file: file.file, seed, flags, folder, isTemporary: keptIn === null };
     let known: Redacted<ScenarioResult> | undefined;

@@ -121,14 +121,14 @@ it.each<[QualifierCode, Files]>([
   expect(codes).toEqual([code]);
 });
 
-it('the processes and the command of a test send no local request to a proxy', async () => {
+it('the processes and the command of a test send no local request to a proxy, and npm looks for no update', async () => {
   vi.stubEnv('http_proxy', `http://127.0.0.1:${peerPort}`);
   vi.stubEnv('no_proxy', '');
   vi.stubEnv('NO_PROXY', 'example.com');
   const run = await opened();
   const hosts = 'example.com,localhost,127.0.0.1';
   for (const env of [run.supervisor.processes[0]?.spec.env, run.commandEnvironment(process.env)])
-    expect(env).toMatchObject({ no_proxy: hosts, NO_PROXY: hosts });
+    expect(env).toMatchObject({ no_proxy: hosts, NO_PROXY: hosts, npm_config_update_notifier: 'false' });
 });
 
 it.each<[QualifierCode, Files]>([

@@ -98,6 +98,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues, hints: r
   for (let round = 0; round < rounds && plays.size > 0 && !interrupted.signal.aborted; round++) {
     for (const entry of plays) {
       const { file, firstSeed } = entry;
+      const ownRounds = file.scenario.rounds ?? 1;
       const seed = firstSeed + (repeats === null ? 0 : round);
       const keptIn =
         report === null || isSingle ? report : newFolder(join(report, folderName(file.scenario.name, seed)), folders);
@@ -110,6 +111,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues, hints: r
         lingerMs: flags.linger ?? 0,
         discardsData: flags['discard-data'],
         keptIn,
+        round: repeats === null && ownRounds > 1 ? `round ${round + 1} of ${ownRounds}` : undefined,
         screen,
         interrupted: interrupted.signal,
         onInterimResult(interim) {
@@ -119,8 +121,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues, hints: r
       played.push(last);
       if (interrupted.signal.aborted) break;
       if (last.type !== 'begun') plays.delete(entry); // the scenario could not begin the next time either
-      if (repeats === null && (last.result.outcome === 'failed' || round + 1 === (file.scenario.rounds ?? 1)))
-        plays.delete(entry);
+      if (repeats === null && (last.result.outcome === 'failed' || round + 1 === ownRounds)) plays.delete(entry);
       entry.misses = last.result.outcome === 'inconclusive' ? entry.misses + 1 : 0;
       if (flags.repeat === null && entry.misses === missesMax) {
         complain(

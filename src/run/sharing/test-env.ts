@@ -31,7 +31,7 @@ export function commandEnv(
   const endpoints = defaultEndpointsOf(all, around.etcdctl);
   return {
     ...env,
-    ...loopbackExceptions(env),
+    ...networkEnv(env),
     ...testFlagsEnv(plan.options),
     ...etcdctlEnv(env, endpoints, all, around, (variable) => isOfService(variable, plan.services)),
   };
@@ -91,7 +91,7 @@ export function withTestEnv(
       ),
     );
 
-  const env = { ...process.env, ...testFlagsEnv(options), ...loopbackExceptions(process.env), ...added };
+  const env = { ...process.env, ...testFlagsEnv(options), ...networkEnv(process.env), ...added };
   return { ...process, env, ...(process.readyEnv && { readyEnv: followingEndpoints(env, process.readyEnv) }) };
 }
 
@@ -180,4 +180,9 @@ function isSetByEntry(variable: string, { env }: ProcessSpec, spec: Spec, plan: 
 /** Whether the variable holds the address of a declared service, which a test uses on purpose. */
 export function isOfService(variable: string, services: RunPlan['services']): boolean {
   return services.some(({ env }) => env.includes(variable));
+}
+
+/** Keeps local requests from a proxy, and `npm start` from asking its registry for updates: a search ends at a call to another machine. */
+function networkEnv(env: EnvironmentVariables): EnvironmentVariables {
+  return { npm_config_update_notifier: env['npm_config_update_notifier'] ?? 'false', ...loopbackExceptions(env) };
 }
