@@ -184,5 +184,5 @@ export function isOfService(variable: string, services: RunPlan['services']): bo
 
 /** Keeps local requests from a proxy, and `npm start` from asking its registry for updates: a search ends at a call to another machine. */
 function networkEnv(env: EnvironmentVariables): EnvironmentVariables {
-  return { npm_config_update_notifier: env['npm_config_update_notifier'] ?? 'false', ...loopbackExceptions(env) };
+  return { npm_config_update_notifier: env['npm_config_update_notifier'] || 'false', ...loopbackExceptions(env) };
 }
