@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect, it, type TestContext } from 'vitest';
 import { listedLessonNames } from '../../../src/chaos/scenario/sequence-table.ts';
 import { fileRaft } from '../chaos/file-raft.ts';
+import { defaultRecovery } from '../chaos/project.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
 const bin = join(import.meta.dirname, '../../../bin/clusterctl');
@@ -33,7 +34,7 @@ async function watch(
   const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-lesson-'));
   mkdirSync(join(cwd, 'run'), { mode: 0o700 });
   for (const [file, text] of Object.entries(files)) writeFileSync(join(cwd, file), text);
-  const env = { ...environmentIn(cwd), TMPDIR: cwd, LANG: 'en_US.UTF-8', BUG: 'forgets-term' };
+  const env = { ...environmentIn(cwd), ...defaultRecovery, TMPDIR: cwd, LANG: 'en_US.UTF-8', BUG: 'forgets-term' };
   const terminal = new DashboardTerminal({
     file: bin,
     args: ['chaos', 'watch', name],
