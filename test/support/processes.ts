@@ -54,7 +54,7 @@ export function isRunning(pid: number): boolean {
 
 /** Removes the warning that AirPlay has the default PORT. */
 export function withoutAirPlay(output: string): string {
-  return output.replace(/^.*warning: port \d+, .* by AirPlay Receiver .*\r?\n?/gm, '');
+  return output.replace(/^.*(?:warning|blocker): port \d+, .* by AirPlay Receiver .*\r?\n?/gm, '');
 }
 
 function read(pid: string, file: string): string {

@@ -567,7 +567,7 @@ export class Observer {
     const running = ({ spec: { name, endpoint, port }, pid, state, paused }: ObservedProcess) => ({
       name,
       member: this.#members.has(name)
-        ? { port: endpoint === null ? port : Number(URL.parse(endpoint.url)?.port) || null }
+        ? { port: endpoint === null ? port : Number(URL.canParse(endpoint.url) && new URL(endpoint.url).port) || null }
         : undefined,
       pid: state.type === 'idle' ? 0 : pid,
       isSuspendedByRun: paused || suspended.includes(name),

@@ -7,6 +7,8 @@ createServer((_, response) => {
   const socket = connect({ host: '127.0.0.1', port: Number(process.env.CLUSTERCTL_PORT_DB), timeout: 500 });
   for (const [event, status] of Object.entries({ connect: 200, error: 502, timeout: 504 }))
     socket.once(event, () => {
+      // A cut of a link that never carries data proves nothing.
+      if (event === 'connect') socket.write('\r\n');
       socket.destroy();
       response.writeHead(status).end();
     });

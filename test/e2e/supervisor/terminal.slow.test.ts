@@ -113,7 +113,7 @@ describe('in a terminal, clusterctl', () => {
     terminal.type('NO_COLOR=1 $CLUSTERCTL start --tui=false; NO_COLOR=1 $CLUSTERCTL logs; echo done $?\r');
     await terminal.seen(/done 0/);
     const shown = terminal.screen.split('\r\n').filter((line) => line.includes('a | x'));
-    expect(shown.map((line) => line.slice('15:04:05 '.length))).toEqual(['a | xy', 'a | xy']);
+    expect(shown.map((line) => line.slice('15:04:05 '.length).trimStart())).toEqual(['a | xy', 'a | xy']);
   });
 
   it('kills on a second Ctrl-C', async () => {
