@@ -152,12 +152,16 @@ export async function findFlag(
 /** Returns the first of the flags that has this spelling. */
 function lookUp(flags: NamedFlags, spelling: string, text: string | undefined): FoundFlag | null {
   for (const [name, flag] of flags) {
-    const spellings = [name, ...(flag.aliases ?? [])];
+    const spellings = spellingsOf(name, flag);
     if (spellings.includes(spelling)) return { name, flag, text: text ?? (flag.standsAlone ? 'true' : undefined) };
     if (flag.standsAlone && spellings.some((one) => `no-${one}` === spelling))
       return { name, flag, text: text ?? 'false' };
   }
   return null;
+}
+
+function spellingsOf(name: string, { isNameInternal = false, aliases = [] }: Flag<unknown>): readonly string[] {
+  return isNameInternal ? aliases : [name, ...aliases];
 }
 
 async function allFlags(table: CommandTable): Promise<NamedFlags> {
@@ -167,7 +171,7 @@ async function allFlags(table: CommandTable): Promise<NamedFlags> {
 /** Suggests only a flag of the command, and only if at least two thirds of the typed name is right. */
 function unknownFlag(command: Command | null, dashed: string): string {
   const flags = command === null ? sharedFlags : Object.entries({ ...commonFlags, ...command.flags });
-  const known = flags.flatMap(([name, { aliases = [], localAliases = [] }]) => [name, ...aliases, ...localAliases]);
+  const known = flags.flatMap(([name, flag]) => [...spellingsOf(name, flag), ...(flag.localAliases ?? [])]);
   const written = dashed.replace(/^--?/, '');
   const similar = known.filter((one) => one.length > 1 && 3 * editDistance(written, one, 1) <= written.length);
   const near = suggest(written, similar);

@@ -36,6 +36,8 @@ export interface Flag<T> extends GoFlag<T> {
   readonly localAliases?: readonly string[];
   /** The spelling in help and completion, if not the name. The spelling may include a value, as in `fsync=false`. */
   readonly spelling?: string;
+  /** True if only the aliases can be typed, because another flag has the name that users know. */
+  readonly isNameInternal?: boolean;
   /** True if the flag works, but help and completion leave the flag out. */
   readonly isUnlisted?: boolean;
   /** True if `parse` gets the value so far, and not the default. */

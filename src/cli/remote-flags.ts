@@ -12,7 +12,12 @@ export const reachFlags = grouped('Remote cluster', {
   key: textFlag('Key of the client certificate', files),
   'insecure-skip-tls-verify': switchFlag('Do not verify the certificates of the members'),
   // `user` is the account of `export`, which `.foreman` can set.
-  login: { ...taking('NAME', textFlag('Log in as NAME or NAME:PASSWORD')), localAliases: ['user'], spelling: 'user' },
+  login: {
+    ...taking('NAME', textFlag('Log in as NAME or NAME:PASSWORD')),
+    localAliases: ['user'],
+    spelling: 'user',
+    isNameInternal: true,
+  },
   password: taking('PASSWORD', textFlag('Password of --user; ETCDCTL_PASSWORD is safer')),
 });
 

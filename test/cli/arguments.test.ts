@@ -72,6 +72,7 @@ describe('the command line', () => {
     ['start --exit-code last', 'invalid value "last" for flag --exit-code: expected goreman, first or max'],
     ['start -m web', 'invalid value "web" for flag -m: "web" is not name=count'],
     ['check --seed x', 'invalid value "x" for flag --seed: expected a number of 15 digits at most'],
+    ['status --login me', 'unknown flag --login'],
     ['env -u me', 'unknown flag -u'],
     ['start -r web', 'unknown flag -r'],
     ['start --folow', 'unknown flag --folow'],

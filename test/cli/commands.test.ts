@@ -17,7 +17,7 @@ const target = 'procfile members basedir state-dir rpc-port control-tcp control-
 const envFiles = 'procfile members basedir env env-rules';
 const processes = `${envFiles} config formation base-port set-ports client-port etcd-flags etcd etcd-version state-dir grace stop-signal`;
 const run = `${processes} recovery fresh tls snapshot fabric disks links exit-on-any exit-on-error rpc-server control-tcp control-token-file history history-files history-size`;
-const reach = 'endpoints cacert cert key insecure-skip-tls-verify login user password';
+const reach = 'endpoints cacert cert key insecure-skip-tls-verify user password';
 const remote = `${reach} write-prefix faults`;
 const lines = `${target} ${json} lines since grep timestamps prefix color`;
 
@@ -97,6 +97,7 @@ describe('a flag', () => {
     const quiet: string[] = [];
     const { command } = await parsed(...form.replace('% ', '').split(' '));
     for (const [name, flag] of flags) {
+      if (flag.isNameInternal) continue;
       // Commands may give one name different values, as they do with --for.
       const found = await findFlag(commands, command, [], `--${name}`);
       const line = (form.includes('%') ? form : `${form} %`).replace('%', example(name, found?.flag ?? flag));
