@@ -2,6 +2,13 @@
  * Runs the trials of a live phase, one stack at a time. A search passes only when each stack has also passed the checks
  * for late damage, so `live-scheduler.ts` stops the trials early enough for those checks. Pure: the `Lab` runs the
  * stacks.
+ *
+ * A new stack starts after a violation, and after other phases have had their share. A violation of `atomic` is repeated
+ * on the same stack, which goes on while the action works.
+ *
+ * After a difference, several trials share one wait of `settleWithin` without faults. If a repair comes, it may belong to
+ * any of those trials. So they run again, and each trial from then on waits by itself. Otherwise later trials report the
+ * same difference after only a short wait.
  */
 import { invariant } from '../../base/assert.ts';
 import { groupBy } from '../../base/group-by.ts';

@@ -1,4 +1,9 @@
-/** The order in which a search tries its trials. Pure. */
+/**
+ * The order in which a search tries its trials. Pure.
+ *
+ * The storm waits until the essential trials have measured the election time. If an application calls the cluster, so
+ * do all trials that are not essential.
+ */
 
 const order = [
   // Essential trials
