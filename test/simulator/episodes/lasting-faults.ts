@@ -1,4 +1,7 @@
-/** Checks that writes succeed while faults last: see "Progress" in docs/internals/invariants.md. */
+/**
+ * Checks that writes succeed while one or two faults last: see "Progress" in docs/internals/invariants.md. Latency, narrow
+ * links, a slow database and disk calls of 50 ms must also cause no election.
+ */
 import type { Random } from '../../../src/base/ports.ts';
 import { quorumOf } from '../../../src/base/quorum.ts';
 import type { Some } from '../choices.ts';
