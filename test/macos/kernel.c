@@ -1,6 +1,9 @@
 /*
  * Makes the programs into which it is preloaded see Linux as if it were macOS, as docs/reference/platforms.md outlines. It knows
  * macOS only from Apple's manuals and sources. run.sh compiles it, and defines LIBRARY and PLATFORM_SCRIPT as paths.
+ *
+ * It imitates macOS's file locks, loopback addresses, port binding, shorter socket paths, reaping of orphans, and recursive file watchers
+ * that miss their first 200 ms.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
