@@ -2,9 +2,7 @@
  * Decides which trials run next, and which of them share a stack. Pure.
  *
  * Each trial gets a fresh stack if something is judged only in the end, such as the user's own load. The isolations of
- * etcd's members share one stack, because a client may choose another member at each start. The essential trials of a
- * cluster share none if it is no Raft and an application calls it: each fault must hit the first primary, which clients
- * try first.
+ * etcd's members share one stack, because a client may choose another member at each start.
  */
 import type { Entry, Queue } from '../../search/phase.ts';
 import type { FaultChoice } from './choices.ts';
