@@ -21,7 +21,7 @@ interface Row {
   readonly remedy: string;
 }
 
-/** The codes are public, so none is ever renamed. `npm run reference` lists them in docs/reference/verdicts.md. */
+/** The codes are public, so none is ever renamed. `npm run reference` lists them in docs/reference/generated/codes.md. */
 const table = {
   'search-stopped': {
     level: 'blocker',
