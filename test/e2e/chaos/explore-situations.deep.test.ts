@@ -51,7 +51,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
     files['a.yaml'] +=
       '\nsettle: 1s\nsteps: [{ fault: partition --link web=db }, { fault: partition --link web=idle }]';
     const { chaos, read } = chaosProject(test, files);
-    await chaos('run a.yaml --report out', 0);
+    await chaos('run a.yaml --report out', 3);
     const { warnings }: { warnings: readonly string[] } = JSON.parse(read('out/result.json'));
     expect(warnings.join('\n').match(/no TCP data passed between \w+ and \w+/g)).toEqual([
       'no TCP data passed between idle and web',
