@@ -114,6 +114,8 @@ expect: { http: ${web}/audit, contains: correct }`,
       const env = await newEnv('prefer');
       await execa(`${shop} reset`, { shell: true, env });
       const flags = ['-f', join(fileOf(), '../Procfile'), ...(path.startsWith('count') ? ['--members=1'] : [])];
+      // The fixed twins mend only the bug between their calls, and do not survive a failover.
+      flags.push('--only', 'call');
       // The fixed worker welcomes a user by a catch-all update and again by a late job, which is a question.
       if (path === 'signup') flags.push('--may-repeat', 'users');
       await sweepTwins([...flags, '--action', `curl -f -X POST ${web}/${path}`], title, env, 1);
