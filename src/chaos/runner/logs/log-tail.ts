@@ -38,9 +38,21 @@ export function gistOf(lines: readonly string[]): string {
   const [first] = crashFramesOf(lines);
   const chosen =
     first === undefined
-      ? lines.slice(-gistLines)
+      ? withoutMeter(lines.slice(-gistLines))
       : lines.filter((_, at) => (at >= first - 1 && at < first + gistLines) || at === lines.length - 1);
   return chosen.join('\n').trim().replaceAll('\n', ' / ');
+}
+
+/**
+ * A line that carriage returns redraw is a progress meter, as of `curl` without `-s`. Of the lines before it, only errors
+ * stay. Its last state stays only if no line follows.
+ */
+function withoutMeter(lines: readonly string[]): readonly string[] {
+  const at = lines.findLastIndex((line) => line.trimEnd().includes('\r'));
+  if (at < 0) return lines;
+  const shown = lines.map((line) => line.slice(line.trimEnd().lastIndexOf('\r') + 1));
+  const errors = shown.slice(0, at).filter((line) => errorWord.test(line));
+  return [...errors, ...shown.slice(Math.min(at + 1, lines.length - 1))];
 }
 
 /**

@@ -23,3 +23,12 @@ it('quotes the beginning of a native trace, which has no error message', () => {
   const frames = [...'abcdef'].map((name) => `${name}[0x1]`);
   expect(gistOf(['ready', ...frames, 'Aborted'])).toBe('ready / a[0x1] / b[0x1] / c[0x1] / Aborted');
 });
+
+it.each([
+  [['% Total', 'Dload', '\r0 0\r0 1', 'curl: (22) status 503'], 'curl: (22) status 503'],
+  [['% Total', 'Dload', '\r0 0\r0 1curl: (6) unknown host'], '0 1curl: (6) unknown host'],
+  [['% Total', 'Dload', '\r0 0\r0 1'], '0 1'],
+  [['error: disk full', '\r10%\r20%', 'giving up'], 'error: disk full / giving up'],
+])('leaves out a progress meter and its heading (%#)', (lines, gist) => {
+  expect(gistOf(lines)).toBe(gist);
+});
