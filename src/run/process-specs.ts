@@ -166,7 +166,9 @@ export async function prepare(
   const isTestOfEtcd = options.isIsolated && all.some(({ endpoint }) => endpoint !== null);
   const withOwnCluster = async (one: Prepared): Promise<Prepared> => {
     const done = await completed(one);
-    if (!isTestOfEtcd || one.process.env[endpointsVariable] === inherited) return done;
+    // A scenario's application reads no env file: its value is from the run, or from its own `env`.
+    const isShared = one.spec.name !== planned.application?.name && one.process.env[endpointsVariable] !== inherited;
+    if (!isTestOfEtcd || !isShared) return done;
     await resources.sharing.probeDefaultPort();
     if (!bypassesCluster(done.process, one.spec, all, plan, resources.sharing)) return done;
     return completed({

@@ -1,4 +1,4 @@
-/** One application of docs/guides/etcd-application.md, and the guide itself. chaos-applications.deep.test.ts runs all of them. */
+/** Two applications of docs/guides/etcd-application.md, and the guide itself. chaos-applications.deep.test.ts runs all of them. */
 import { readFileSync } from 'node:fs';
 import { it } from 'vitest';
 import { runPage } from '../manual/run-page.ts';
@@ -11,6 +11,11 @@ it.for(applications)('the scenario of $name has at most 15 lines', ({ name }, { 
 it.concurrent.for(twins.filter(({ name }) => name === 'two-holders'))(
   '$name, $twin, gets its verdict',
   (twin, context) => getsItsVerdict(twin, { etcd: 'bundled', tap: 'auto' }, context),
+);
+
+it.for(twins.filter(({ name, twin }) => name === 'lost-answer' && twin === 'fixed'))(
+  '$name, $twin, passes without a hint if it reaches the relay as on a Mac',
+  (twin, context) => getsItsVerdict(twin, { etcd: 'bundled', tap: 'off' }, context),
 );
 
 it('the guide does what it shows', () => runPage('docs/guides/etcd-application.md'));
