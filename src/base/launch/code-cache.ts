@@ -6,10 +6,9 @@
  * them. The build leaves a cache for its own Node beside the bundle. Any other Node writes one to the user's cache folder.
  */
 import { isAscii } from 'node:buffer';
-import { statSync } from 'node:fs';
+import { renameSync, statSync, writeFileSync } from 'node:fs';
 import { Script } from 'node:vm';
 import { crc32 } from '../crc32.ts';
-import { replaceFile } from '../files/replace-file.ts';
 import { hasOwnFile, isPacked, readOwnFile } from '../own-files.ts';
 import { cacheFolder, readPrivateFile, writePrivateFile } from './cache-folder.ts';
 import { nodeFlags } from './debugger.ts';
@@ -97,7 +96,11 @@ export class CachedScript {
   /** The build runs each program once. It keeps what has been compiled by the very end. */
   #writeForBuild(): void {
     this.#kept = 'warm';
-    const write = () => replaceFile(this.#builtFile, this.#encode()); // several members do this at once
+    const write = () => {
+      const fresh = `${this.#builtFile}.${process.pid}`;
+      writeFileSync(fresh, this.#encode());
+      renameSync(fresh, this.#builtFile); // several members do this at once
+    };
     process.once('exit', write);
     process.once('SIGTERM', write); // a member that was told to end ends by the signal
   }
