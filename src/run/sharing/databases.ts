@@ -1,7 +1,9 @@
 /** Recognizes the files and folders of databases, and finds the paths that a variable may name. */
 import { closeSync, lstatSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { tryOr } from '../../base/try-or.ts';
+import { resolveLinks } from '../../faults/disk/folder.ts';
 import { namesIn } from '../../supervisor/small-files.ts';
 
 /** Tools keep databases in these folders too, but can build them again. */
@@ -52,13 +54,18 @@ export function pathsIn(value: string, cwd: string): readonly string[] {
   return [...new Set(paths.filter((path) => path !== '').map((path) => resolve(cwd, path)))];
 }
 
-/** Yields the files below the roots whose names are wanted, and that have changed since this Unix time. Leaves out caches, evidence and the state folder of `start`. */
+/**
+ * Yields the files below the roots whose names are wanted, and that have changed since this Unix time. The roots have no
+ * links. Leaves out caches, evidence, the state folder of `start`, and the temporary folders of this and other tests,
+ * which are in the project if TMPDIR is.
+ */
 export function* changedFiles(
   roots: readonly string[],
   sinceMs: number,
   isWanted: (name: string) => boolean = () => true,
 ): Generator<string> {
   const folders = new Set(roots);
+  const temporary = resolveLinks(tmpdir());
   let count = 0;
   for (const folder of folders) {
     const entries = tryOr(() => readdirSync(folder, { withFileTypes: true }), []);
@@ -66,7 +73,8 @@ export function* changedFiles(
     for (const entry of isForeign && !roots.includes(folder) ? [] : entries) {
       if (++count > entriesMax) return;
       const path = join(folder, entry.name);
-      if (entry.isDirectory() && !cacheFolder.test(entry.name) && entry.name !== '.clusterctl') folders.add(path);
+      const isOurs = entry.name === '.clusterctl' || (folder === temporary && entry.name.startsWith('clusterctl-'));
+      if (entry.isDirectory() && !cacheFolder.test(entry.name) && !isOurs) folders.add(path);
       if (entry.isFile() && isWanted(entry.name) && tryOr(() => lstatSync(path).ctimeMs >= sinceMs, false)) yield path;
     }
   }

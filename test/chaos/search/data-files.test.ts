@@ -1,7 +1,7 @@
 import { closeSync, mkdirSync, mkdtempSync, openSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { system } from '../../../src/base/system/system.ts';
 import { dataFilesOf, dataNames } from '../../../src/chaos/search/data-files.ts';
 
@@ -23,6 +23,21 @@ it('distinguishes data from caches and logs', () => {
     'level/000003.log',
     'orders.json',
     'pgdata/',
+  ]);
+});
+
+it('leaves out the folders of other tests if TMPDIR is in the project', () => {
+  const project = join(folder, 'project');
+  const files = ['tmp/clusterctl-run-a/db/1.db', 'tmp/clusterctl-server-1-a/data/1', 'tmp/a.db', 'clusterctl-a/b.db'];
+  for (const name of files) {
+    mkdirSync(dirname(join(project, name)), { recursive: true });
+    writeFileSync(join(project, name), '');
+  }
+  vi.stubEnv('TMPDIR', join(project, 'tmp'));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(dataNames(dataFilesOf({ ...scan, roots: [project] }), project).toSorted()).toEqual([
+    'clusterctl-a/b.db',
+    'tmp/a.db',
   ]);
 });
 
