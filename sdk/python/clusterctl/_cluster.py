@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import sys
-import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -153,8 +152,6 @@ class Cluster:
         """Sends any request, and returns its result. The names of fields may be in snake_case."""
         reply = self._session.ask(dict((_field(name, value) for name, value in fields.items()), command=command))
         _print_qualifiers(reply)
-        for warning in reply["warnings"]:
-            warnings.warn(f"clusterctl: {warning}", stacklevel=3)
         if not reply["ok"]:
             raise ClusterError(f"{command}: {reply['error']}", reply["code"])
         now = reply["cluster"]
@@ -189,14 +186,13 @@ qualifier_listeners: list[Callable[[str], None]] = []
 
 
 def _print_qualifiers(reply: Any) -> None:
-    """Prints the hints and the accepted warnings. As Python warnings, they would fail suites run with -W error."""
+    """Prints the hints and warnings. As Python warnings, they would fail suites run with -W error."""
     for item in reply.get("qualifiers", []):
         text = f"{item['place']}: {item['text']}" if item["place"] else item["text"]
-        if text not in reply["warnings"]:
-            line = f"clusterctl: {item['level']}: {text} [{item['code']}]"
-            print(line, file=sys.stderr)
-            for listener in qualifier_listeners:
-                listener(line)
+        line = f"clusterctl: {item['level']}: {text} [{item['code']}]"
+        print(line, file=sys.stderr)
+        for listener in qualifier_listeners:
+            listener(line)
 
 
 def _field(name: str, value: object) -> tuple[str, object]:

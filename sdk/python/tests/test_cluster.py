@@ -159,7 +159,7 @@ def test_warning_fails_by_default_and_hides_no_error(pytester: pytest.Pytester) 
                 miss(cluster)
                 raise KeyError
     """)
-    result = pytester.runpytest_subprocess()
+    result = pytester.runpytest_subprocess("-W", "error")
     result.assert_outcomes(passed=3, errors=1)
     result.stdout.fnmatch_lines(["*::test_lenient and 2 more", "  clusterctl: warning: *fault-already-over*"])
 
