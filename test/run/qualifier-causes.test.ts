@@ -150,6 +150,7 @@ it.each([
 });
 
 it('port-in-use: another server has the PORT of a process', async () => {
+  vi.mocked(bind.answers).mockRestore(); // macOS finds a listener by connecting to it
   const server = createServer().listen(port, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
