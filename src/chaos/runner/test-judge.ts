@@ -5,7 +5,7 @@
 
 import type { Clock } from '../../base/ports.ts';
 import { type Qualifier, qualifier, qualifiersOf } from '../../base/qualifier.ts';
-import { aftermathOf, callsOn } from '../../faults/model/read-only-calls.ts';
+import { aftermathOf } from '../../faults/model/read-only-calls.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
@@ -171,7 +171,7 @@ export class TestJudge {
   /** A test may end without healing its fault. */
   #aftermathOf({ type, links, aftermath }: FaultFacts): Aftermath | undefined {
     if (aftermath !== undefined || type !== 'stale-primary') return aftermath;
-    return aftermathOf(callsOn(links, this.#run.observer.observation().calls ?? []));
+    return aftermathOf(this.#run.relay?.callsOn(links) ?? []);
   }
 
   /** A fault may be announced after the exit that it has caused, so crashes are judged only at the end. */

@@ -80,10 +80,15 @@ export class Relay {
     return callsOn(links, this.#proxy.calls);
   }
 
+  /** Resolves to all calls as they are now. Those of an observation lag by up to half a second. Never rejects. */
+  async freshCalls(): Promise<readonly CallFacts[]> {
+    const calls = this.#proxy.isStarted ? await this.#proxy.ask('calls') : null;
+    return calls?.ok ? calls.value : this.#proxy.calls;
+  }
+
   /** See `RelayBackend.freshCallsOn`. */
   async freshCallsOn(links: readonly Link[]): Promise<readonly CallFacts[]> {
-    const calls = await this.#proxy.ask('calls');
-    return callsOn(links, calls.ok ? calls.value : this.#proxy.calls);
+    return callsOn(links, await this.freshCalls());
   }
 
   /** Resolves to the counters of the links that the relay has carried so far. */

@@ -49,7 +49,7 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
   const unfaulted = action.executions.filter(({ isFaulted }) => !isFaulted);
   const durations = unfaulted.map((execution) => execution.toMs - execution.fromMs).toSorted((a, b) => a - b);
   const usualMs = slownessFactor * (durations[(durations.length - 1) >> 1] ?? 0);
-  const calls = () => run.observer.observation().calls ?? [];
+  const calls = async () => (await run.relay?.freshCalls()) ?? [];
 
   const results: ActionResult[] = [];
   const missingOf = ({ execution }: ActionResult) => writes?.missingWrites(execution) ?? null;
@@ -72,13 +72,14 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
     } else if (!works(result) && startMs > limitMs) {
       watchedUntilMs = stalls.runningMs() + stuckWatchMs;
       if (++lateFailures === lateFailuresMax) {
-        const isCertain = isStuckSince(calls(), clock.now() - (stalls.runningMs() - limitMs));
+        const isCertain = isStuckSince(await calls(), clock.now() - (stalls.runningMs() - limitMs));
         const failure = failureOf(action, result, missingOf(result), fromMs);
         return { violation: { ...failure, ...(isCertain && { isCertain }) }, downMs: 0, detail: failure.detail };
       }
     }
     // A pool may come to its read-only connections only later.
-    const mayBeStuck = calls().some(({ readOnly }) => (readOnly?.open ?? 0) > 0) && stalls.runningMs() < watchedUntilMs;
+    const mayBeStuck =
+      stalls.runningMs() < watchedUntilMs && (await calls()).some(({ readOnly }) => (readOnly?.open ?? 0) > 0);
     const inARow = results.length - 1 - results.findLastIndex((one) => !works(one));
     if (inARow >= worksInARow && !mayBeStuck) break;
     if (!works(result) || mayBeStuck) await pause(pauseMs, signal, clock);

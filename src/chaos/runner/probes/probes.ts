@@ -2,6 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import type { Run } from '../../../run/run.ts';
+import type { CallFacts } from '../../../supervisor/observe/model.ts';
 import { targetOf } from '../../../supervisor/ready/check.ts';
 import type { CheckReport, ProbeResult } from '../../result/result.ts';
 import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
@@ -18,7 +19,7 @@ import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, type ProbeStartup, pollProbe } from './polled-probe.ts';
 import { ProbeRecovery } from './probe-recovery.ts';
 import { comebackMs } from './probe-tally.ts';
-import { isStuckSince, type StuckPool, stuckPoolOf, stuckWatchMs, withStuckPool } from './stuck-pool.ts';
+import { isStuckSince, stuckPoolOf, stuckWatchMs, withStuckPool } from './stuck-pool.ts';
 
 type ProbesContext = ProbeContext &
   Pick<
@@ -219,13 +220,14 @@ export class Probes {
     await this.#watchStuckPool();
     this.#ending.abort();
     const polled = await Promise.all(this.#polls);
-    const pool = this.#stuckPool;
-    const { run, clock } = this.#context;
+    const { faults, clock } = this.#context;
+    const calls = await this.#calls();
+    const pool = stuckPoolOf(faults.timeline.records, calls);
     const healedMs = clock.now() - (clock.monotonicMs() - (pool?.healMs ?? Number.POSITIVE_INFINITY));
     const reports = polled.map((polledReport, at): ProbeReport => {
       const outageMs = this.#polled[at]?.limits.outageMs ?? null;
       const report = withStuckPool(polledReport, outageMs, pool);
-      const isStuck = isStuckSince(run.observer.observation().calls ?? [], healedMs + (outageMs ?? comebackMs));
+      const isStuck = isStuckSince(calls, healedMs + (outageMs ?? comebackMs));
       return isStuck && report.verdict.outcome === 'failed'
         ? { ...report, verdict: { ...report.verdict, isCertain: true } }
         : report;
@@ -234,15 +236,14 @@ export class Probes {
     return this.#checksOf(reports.map((report, at) => this.#withHealClause(report, this.#polled[at])));
   }
 
-  get #stuckPool(): StuckPool | null {
-    const { run, faults } = this.#context;
-    return stuckPoolOf(faults.timeline.records, run.observer.observation().calls ?? []);
+  async #calls(): Promise<readonly CallFacts[]> {
+    return (await this.#context.run.relay?.freshCalls()) ?? [];
   }
 
   /** Keeps polling until a read-only connection could fail each probe, unless a probe has failed already. */
   async #watchStuckPool(): Promise<void> {
-    const { clock, lostProbes } = this.#context;
-    const pool = this.#stuckPool;
+    const { clock, faults, lostProbes } = this.#context;
+    const pool = stuckPoolOf(faults.timeline.records, await this.#calls());
     if (pool === null || this.#ending.signal.aborted || lostProbes.size > 0) return;
     const limitsMs = this.#polled.flatMap(({ limits }) => limits.outageMs ?? []);
     const leftMs = pool.healMs + Math.max(...limitsMs) + stuckWatchMs - clock.monotonicMs();

@@ -31,8 +31,9 @@ function recovered({ behave, readOnly, dropsPackets = true, earlierMs = [] }: St
   const { signal } = new AbortController();
   const run = {
     faults: { faults: () => [{ type: 'silence', healsMs: null }] },
-    observer: { observation: () => ({ calls: [{ readOnly }] }) },
-    relay: { dropsPackets },
+    // The observation lags, and does not have the last refused writes yet.
+    observer: { observation: () => ({ calls: [{ readOnly: readOnly && { ...readOnly, stuck: undefined } }] }) },
+    relay: { dropsPackets, freshCalls: async () => [{ readOnly }] },
   };
   const timeline = { whyNoProgressIsRequired: () => null, whyCutIsUnverified: () => null };
   const context = { clock, stalls, run, interrupted: signal, faults: { periods: [{ fromMs: 0 }], timeline } };
