@@ -31,3 +31,17 @@ it('a connection that the tap has missed spoils a cut that has had an effect', a
   }
   expect(await cluster.clock.run(judge.judge({ type: 'ended' }))).toMatchObject([{ code: 'partial-fault' }]);
 });
+
+it('reports a connection that stale-primary has missed, although the observation does not have it yet', async () => {
+  const cluster = new FakeCluster();
+  const readOnly = { connections: 1, open: 1, error: 'READONLY', obstacle: 'encrypted' };
+  const callsOn = () => [{ caller: 'a', server: 'b', readOnly }];
+  const relay = { ownServers: [], missedAmong: () => null, callsOn } as unknown as Relay;
+  const run = { ...cluster.run, relay, application: undefined, onExit: () => () => {}, listen() {} };
+  const judge = new TestJudge(run, cluster.clock, '');
+  for (const fault of faultsOf('stale-primary --link a=b', cluster.participants)) {
+    cluster.emit({ type: 'fault-injected', atMs: 0, fault });
+    cluster.emit({ type: 'fault-effective', atMs: 0, id: fault.id, afterMs: 0 });
+  }
+  expect(await cluster.clock.run(judge.judge({ type: 'ended' }))).toMatchObject([{ code: 'partial-fault' }]);
+});

@@ -121,6 +121,7 @@ export class SimulatedShop {
       },
       relay: {
         dropsPackets: true,
+        freshCalls: async () => [],
         bypasses: async () =>
           shop.variant === 'bypass' ? [{ caller: 'web', server: 'pay', text: 'web bypasses the relay' }] : [],
         calls: {

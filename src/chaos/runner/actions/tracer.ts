@@ -15,7 +15,7 @@ type TracedCalls = Pick<Relay['calls'], 'startTrace' | 'trace' | 'hideCredential
 export interface TracedRun extends Pick<Run, 'participants'> {
   readonly services?: Pick<Run['services'], 'declared'>;
   readonly supervisor: Pick<Run['supervisor'], 'processes'>;
-  readonly relay: (Pick<Relay, 'bypasses' | 'dropsPackets'> & { readonly calls: TracedCalls }) | null;
+  readonly relay: (Pick<Relay, 'bypasses' | 'dropsPackets' | 'freshCalls'> & { readonly calls: TracedCalls }) | null;
 }
 
 export class CallTracer {

@@ -1,6 +1,7 @@
 /** Runs the probes of a scenario beside its steps. */
 
 import { setMaxListeners } from 'node:events';
+import type { Relay } from '../../../faults/links/relay.ts';
 import type { Run } from '../../../run/run.ts';
 import type { CallFacts } from '../../../supervisor/observe/model.ts';
 import { targetOf } from '../../../supervisor/ready/check.ts';
@@ -40,7 +41,10 @@ type ProbesContext = ProbeContext &
     | 'gapSources'
     | 'noteViolation'
     | 'admits'
-  > & { readonly run: ObservedRun & Pick<Run, 'listen' | 'allUnfinished'> };
+  > & {
+    readonly run: ObservedRun &
+      Pick<Run, 'listen' | 'allUnfinished'> & { readonly relay: Pick<Relay, 'freshCalls'> | null };
+  };
 
 interface StartOptions {
   readonly lingerMs?: number | undefined;

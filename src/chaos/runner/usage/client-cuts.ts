@@ -16,7 +16,7 @@ import { pause } from '../waits.ts';
 const sampleMs = 25;
 
 export interface RelayedRun extends Pick<Run, 'participants'> {
-  readonly relay: Pick<Relay, 'ownServers' | 'hasContactSince' | 'missedAmong'> | null;
+  readonly relay: Pick<Relay, 'ownServers' | 'hasContactSince' | 'missedAmong' | 'callsOn'> | null;
 }
 
 interface Cut {
