@@ -36,8 +36,8 @@ const common = {
   setupFiles: recordsResults ? ['test/support/runner/file-cpu-time.ts', 'test/support/runner/count-starts.ts'] : [],
   // Keeping transformed modules saves a third of the next run of one file. The global setup may reinstall node_modules.
   experimental: { fsModuleCache: true, fsModuleCachePath: 'tmp/module-cache' },
-  // What `.slow` in the name does for a file, this tag does for one test.
-  tags: [{ name: 'slow', ...(!runsSlow && { skip: true }) }],
+  // What `.slow` in the name does for a file, the tag `slow` does for one test. .ci/run leaves the tag `deep` to .ci/deep.
+  tags: [{ name: 'slow', ...(!runsSlow && { skip: true }) }, { name: 'deep' }],
   // Most tests of programs wait half of the time. Projects overlap only if they have the same number of workers.
   // Three workers with slow tests fill two cores: a fourth makes the requests of the others time out.
   maxWorkers: Math.max(isFull ? 3 : 4, availableParallelism() - 1),

@@ -31,7 +31,7 @@ export default class ResultsReporter implements Reporter {
         state: 'skipped',
         file,
         name,
-        message: result.note ?? (test.tags.includes('slow') ? 'tagged slow' : ''),
+        message: result.note ?? test.tags.map((tag) => `tagged ${tag}`).join(', '),
       });
     else appendFailure(file, name, result.errors ?? [], [test]);
   }

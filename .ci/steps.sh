@@ -89,7 +89,7 @@ step_install() {
   gate build node scripts/ensure-built.mjs
 }
 
-# leave_out_unchanged BASE: sets `left_out` to the steps and test files of member-suites.txt that have the same inputs as in the commit
+# leave_out_unchanged BASE: sets `left_out` to the steps and test files of suite-inputs.txt that have the same inputs as in the commit
 # BASE, and prints them. Only a run without arguments leaves anything out.
 leave_out_unchanged() {
   [ "$mode" = changed ] || return 0

@@ -63,8 +63,12 @@ export function dockerProjects() {
       shell: (line: string) => run.shell(filled(line)),
       clusterctl: run.clusterctl,
       start: (flags = '') => run.clusterctl(`start --detach --base-port auto --exit-on-stop=false ${flags}`),
-      /** Resolves to all output of a command, and a last line such as `exit 1`. */
-      attempt: (line: string) => run.shell(`../bin/clusterctl ${line} 2>&1; echo "exit $?"`),
+      /** Resolves to the output of a command, and a last line such as `exit 1`. It omits the progress lines of a slow start. */
+      attempt: async (line: string) =>
+        (await run.shell(`../bin/clusterctl ${line} 2>&1; echo "exit $?"`)).replace(
+          /^clusterctl: \S+ is (?:waiting for .*|starting its container)\n/gm,
+          '',
+        ),
       status: async (): Promise<RunStatus> => JSON.parse(await run.clusterctl('status --json')),
       ids: () => list('{{.ID}}'),
       states,

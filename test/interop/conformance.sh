@@ -48,7 +48,8 @@ run_entry() {
     echo "$entry" >> "$work/passed"
     record passed "$entry" ",\"name\":\"$test\""
   else
-    failure=$(grep -aE -- '(--- FAIL|Error:|Error Trace|panic:)' "$log" | head -20)
+    # The text of an error is on the lines after `Error:`.
+    failure=$(grep -aE -A4 -- '(--- FAIL|Error:|Error Trace|panic:)' "$log" | cut -c1-600 | head -40)
     printf '%s\n' "--- FAIL: $entry" "$failure"
     [ -z "${CONFORMANCE_KEEP:-}" ] || cp "$log" "$CONFORMANCE_KEEP/$test.log"
     record failed "$entry" ",\"name\":\"$test\",\"message\":$(node -p 'JSON.stringify(process.argv[1])' -- "$failure")$(retry_problem "$test" "$failure")"

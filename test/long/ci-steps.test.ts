@@ -331,17 +331,27 @@ it('fails for a file that exceeds the budget, counts a retried file once, and pa
   expect((await script('--failed')).exitCode).toBe(0);
 });
 
-it('leaves out the suites of the member whose inputs have not changed since the base', async (test) => {
+it('leaves out the suites whose inputs have not changed since the base', async (test) => {
   needsGit(test);
+  const lockOf = ({ unused = '1', indirect = '1' }): string =>
+    JSON.stringify({
+      packages: {
+        'node_modules/used': { version: '1', dependencies: { indirect: '*' } },
+        'node_modules/indirect': { version: indirect },
+        'node_modules/unused': { version: unused },
+      },
+    });
   writeScript(
     { seeds: 'gate seeds true', other: 'gate other true' },
     {
       '.gitignore': 'tmp\nnode_modules',
-      '.ci/member-suites.txt': '# A comment\n*: src/main.ts lockfile\nseeds:\ntest/*.test.ts: data/**\n',
-      'src/main.ts': 'await import("./late.ts");',
+      '.ci/suite-inputs.txt': '# A comment\n*: src/main.ts\nseeds:\ntest/*.test.ts: data/**\n',
+      'src/main.ts': 'import "used/part"; import { used } from "./base.ts"; await import("./late.ts"); used();',
+      'src/base.ts': 'export const used = () => console.log(1); export const unused = 1;',
+      'package-lock.json': lockOf({}),
       'test/a.test.ts': 'import "./helper.ts";',
       ...Object.fromEntries(
-        ['src/late.ts', 'src/other.ts', 'lockfile', 'test/helper.ts', 'test/b.test.ts'].map((file) => [file, '']),
+        ['src/late.ts', 'src/other.ts', 'test/helper.ts', 'test/b.test.ts'].map((file) => [file, '']),
       ),
     },
   );
@@ -350,9 +360,9 @@ it('leaves out the suites of the member whose inputs have not changed since the 
   const git = (words: string) =>
     execa('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...words.split(' ')], { cwd: folder });
   for (const words of ['init', 'add .', 'commit -m base']) await git(words);
-  const leftOutAfter = async (file: string, base = 'HEAD', ...args: string[]) => {
+  const leftOutAfter = async (file: string, text = 'console.log();', base = 'HEAD', ...args: string[]) => {
     await git('stash --include-untracked');
-    writeFiles({ [file]: 'console.log();', 'tmp/base': base });
+    writeFiles({ [file]: text, 'tmp/base': base });
     const { stdout } = await script(...args);
     const leftOut = [...stdout.matchAll(/left out, unchanged since .*: (.*)/g)].map(([, name]) => name);
     expect(stdout).toMatch(leftOut.includes('seeds') ? /\n1 passed, 0 failed/ : /\n2 passed, 0 failed/);
@@ -363,9 +373,12 @@ it('leaves out the suites of the member whose inputs have not changed since the 
   expect(await leftOutAfter('test/b.test.ts')).toEqual(['seeds', 'test/a.test.ts']);
   expect(await leftOutAfter('data/new')).toEqual(['seeds']);
   expect(await leftOutAfter('src/late.ts')).toEqual([]);
-  expect(await leftOutAfter('lockfile')).toEqual([]);
-  expect(await leftOutAfter('src/other.ts', 'unknown')).toEqual([]);
-  expect(await leftOutAfter('src/other.ts', 'HEAD', '--all')).toEqual([]);
+  expect(await leftOutAfter('src/base.ts', 'export const used = () => console.log(1);')).toHaveLength(3);
+  expect(await leftOutAfter('src/base.ts', 'export const used = () => console.log(2);')).toEqual([]);
+  expect(await leftOutAfter('package-lock.json', lockOf({ unused: '2' }))).toHaveLength(3);
+  expect(await leftOutAfter('package-lock.json', lockOf({ indirect: '2' }))).toEqual([]);
+  expect(await leftOutAfter('src/other.ts', '', 'unknown')).toEqual([]);
+  expect(await leftOutAfter('src/other.ts', '', 'HEAD', '--all')).toEqual([]);
 });
 
 it('leaves out a file of each project with --exclude', async () => {

@@ -90,7 +90,9 @@ it('fails an action that hangs on a silenced connection', async (context) => {
 });
 
 describe('the sweep', { timeout: 240_000 }, () => {
-  it('sweeps a command, shows the cause and the log, and keeps its password out of the finding', async (context) => {
+  it('sweeps a command, shows the cause and the log, and keeps its password out of the finding', {
+    tags: 'deep',
+  }, async (context) => {
     const { chaos, read, folder } = project(context, 'retries', '');
     writeFileSync(
       join(folder, 'save.mjs'),

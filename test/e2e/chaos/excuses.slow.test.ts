@@ -73,7 +73,7 @@ describe.concurrent('a run', { timeout: 180_000 }, () => {
     expect(await chaos('run a.yaml', 1)).toContain('Cause: probe page: down for');
   });
 
-  it('of the search finds a wrong answer, and quotes the excused ones', async (test) => {
+  it('of the search finds a wrong answer, and quotes the excused ones', { tags: 'deep' }, async (test) => {
     const probes = { lax: `${page('lies')}, every: 20ms`, strict: `${page('lies')}, invariant: true, every: 400ms` };
     const { chaos } = shop(test, probes, 'explore: { only: [kill db], except: [all], hold: 1s }');
     const output = await chaos('explore a.yaml --jobs 1', 1);

@@ -45,7 +45,7 @@ describe.concurrent('a search of a client of etcd', { timeout: 240_000 }, () => 
     expect(trials).toContainEqual({ phase: 'single', faults: 'kill all --for 13s, then wait 5s', essential: true });
   });
 
-  it('waits for a late watch, ends at --max-findings, and names a known scenario', async () => {
+  it('waits for a late watch, ends at --max-findings, and names a known scenario', { tags: 'deep' }, async () => {
     const { cwd, chaos, search } = project(
       '{ command: node app.cjs, ready: { log: started } }',
       '{ only: [kill all] }',

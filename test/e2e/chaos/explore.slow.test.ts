@@ -111,7 +111,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
     await expect.poll(() => run.survivors(), { timeout: 10_000 }).toEqual([]);
   });
 
-  it('runs one trial at a time if two copies disturb each other', async () => {
+  it('runs one trial at a time if two copies disturb each other', { tags: 'deep' }, async () => {
     const run = project().chaos('explore shop.yaml --jobs 2', 'lock');
     await run.seen(/one trial runs at a time: two copies/);
     expect((await run.endBy('SIGINT')).code).toBe(130);

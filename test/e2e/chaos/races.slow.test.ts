@@ -30,7 +30,7 @@ const limited = `const call = async (path, body) =>
 }).listen(process.env.PORT);`;
 
 describe.concurrent('overlapping runs', () => {
-  it('show a double account behind a race in a rate limiter', async (context) => {
+  it('show a double account behind a race in a rate limiter', { tags: 'deep' }, async (context) => {
     const scenario = `cluster: { members: 1, procfile: Procfile }
 actions: { add: { http: 'POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/$CLUSTERCTL_ACTION_ID', settleWithin: 1s } }
 settle: 0s
@@ -79,12 +79,16 @@ steps: [{ action: add, overlap: add, under: "call --link 'web>etcd1' --match kv/
   it.for([
     [1, 3, 'nothing overlapped'],
     [2, 1, 'lost update when a second request arrives'],
-  ] as const)('do not pass a lock in memory with %i instances', async ([replicas, code, text], context) => {
-    const files = {
-      ...example,
-      'tickets.mjs': queued,
-      'clusterctl.yaml': `processes: { web: { ready: port, replicas: ${replicas} } }`,
-    };
-    expect(await chaosProject(context, files).chaos('explore explore.yaml', code)).toContain(text);
-  });
+  ] as const)(
+    'do not pass a lock in memory with %i instances',
+    { tags: 'deep' },
+    async ([replicas, code, text], context) => {
+      const files = {
+        ...example,
+        'tickets.mjs': queued,
+        'clusterctl.yaml': `processes: { web: { ready: port, replicas: ${replicas} } }`,
+      };
+      expect(await chaosProject(context, files).chaos('explore explore.yaml', code)).toContain(text);
+    },
+  );
 });

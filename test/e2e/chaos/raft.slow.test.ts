@@ -43,6 +43,7 @@ steps:
 });
 
 it('a second search knows the finding of a Raft, whose scenario has added checks', {
+  tags: 'deep',
   timeout: 300_000,
 }, async (test) => {
   const files = { ...fileRaft(), 's.yaml': `${head}explore: { only: [kill all], hold: 1s }` };

@@ -24,7 +24,7 @@ function filesWithMarker(folder: string): readonly string[] {
 }
 
 describe.concurrent('a secret', { timeout: 240_000 }, () => {
-  it('of a process is in neither the scenarios nor the reports of a search', async (test) => {
+  it('of a process is in neither the scenarios nor the reports of a search', { tags: 'deep' }, async (test) => {
     const scenario = 'cluster: { procfile: Procfile }\nexplore: { only: [kill web], except: [all], hold: 1s }';
     const { chaos, folder, read } = chaosProject(test, { ...application, 'a.yaml': scenario });
     const output = await chaos('explore a.yaml --jobs 1 --json --out out/found --report out/report', 1);

@@ -34,7 +34,7 @@ explore: { ${explore} }`,
   return chaosProject(test, files, env);
 }
 
-describe.concurrent('the sweep', { timeout: 240_000 }, () => {
+describe.concurrent('the sweep', { tags: 'deep', timeout: 240_000 }, () => {
   it('does not pass beside a connection that bypasses the relay, and names a misspelled pattern (unmatched-pattern)', async (test) => {
     const order = `await send('POST', { port: +require('fs').readFileSync(env.CLUSTERCTL_STATE_DIR + '/port') });`;
     const output = await project(test, order, 'only: [call], except: [call pya]', { CLUSTERCTL_TAP: 'off' }).chaos(

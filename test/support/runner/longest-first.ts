@@ -4,6 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import durations from './durations.json' with { type: 'json' };
 
 const secondsByFile = new Map<string, number>(Object.entries(durations));
+const unlistedSeconds = 120;
 
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -20,7 +21,9 @@ export class LongestFirst extends BaseSequencer {
       .filter((_, at) => at % count === index - 1);
   }
 
-  #seconds({ moduleId }: TestSpecification): number {
-    return secondsByFile.get(relative(this.ctx.config.root, moduleId)) ?? 0;
+  /** An unlisted file is short or new. A new file that starts last would run alone, so one that may be long starts early. */
+  #seconds({ moduleId, project }: TestSpecification): number {
+    const mayBeLong = moduleId.includes('.slow.') || !['unit', 'e2e'].includes(project.name);
+    return secondsByFile.get(relative(this.ctx.config.root, moduleId)) ?? (mayBeLong ? unlistedSeconds : 0);
   }
 }
