@@ -8,7 +8,7 @@ import { errnoCode } from '../../base/go/errno.ts';
 import type { ProcessStatus, ProcessTable } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { reasonOf } from '../../base/thrown.ts';
-import { trySignal } from './alive.ts';
+import { isAlive, trySignal } from './alive.ts';
 import { receiversOf } from './behind-shell.ts';
 import { groupMembers, nameOf } from './inspect.ts';
 import { commandOf, type Program } from './launcher.ts';
@@ -20,7 +20,7 @@ import { partsOf, type RunningInstance, sharedTable } from './parts.ts';
 import type { Pipes } from './pipes.ts';
 import { groupExists, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
 import { fallbackOf, type StopSettings, stopMethod } from './servers.ts';
-import { simpleCommand } from './simple-command.ts';
+import { isSimpleCommand, programBehind } from './simple-command.ts';
 import type { ProcessSpec } from './spec.ts';
 import { DaemonStop } from './stop-daemon.ts';
 import { GroupStop, ignoredStopEvents, type StopEvents } from './stop-group.ts';
@@ -68,21 +68,22 @@ export function startGroup(
     if ('terminal' in streams) {
       const leader = startOnTerminal(program, env, streams.terminal);
       const group = new ProcessGroup(leader, idOf(leader), leader, [], originOf(leader));
-      // A command substitution would be a child too.
-      group.hasOneChild = simpleCommand(program.command, env) !== null && !/\$\(|`/.test(program.command);
+      group.hasOneChild = isSimpleCommand(program.command, env);
       return group;
     }
     const { pipes } = streams;
     const leader = startOnPipes(program, env, pipes, (error) => failed(exitOf(error, cwd)));
     if (leader === null) return null;
     // The sockets are looked up before the process can choose other outputs.
-    return new ProcessGroup(
+    const group = new ProcessGroup(
       leader,
       idOf(leader),
       null,
       pipes === null ? outputsOf(leader.pid) : [pipes.id],
       originOf(leader),
     );
+    group.hasOneChild = leader.hasShell && isSimpleCommand(program.command, env);
+    return group;
   } catch (error) {
     failed(exitOf(error, cwd));
     return null;
@@ -121,9 +122,9 @@ export class ProcessGroup {
   #stop: GroupStop | null = null;
   /** Null unless a daemon outside the group is stopping, and has a fallback signal. */
   #daemonStop: DaemonStop | null = null;
-  /** True if the leader is a shell that only waits for one program, as on a terminal. */
+  /** True if the leader is a shell that only runs one program. */
   hasOneChild = false;
-  #child: number | undefined;
+  #child: number | null = null;
   stopEvents: StopEvents = ignoredStopEvents;
   /** Decides on the processes that have left the group. Its daemon is not among them. */
   strayPolicy: StrayPolicy = { areKept: () => false, onEnding() {} };
@@ -149,7 +150,9 @@ export class ProcessGroup {
 
   /** The pid to which a user should send a signal. */
   get programPid(): number {
-    if (this.hasOneChild && !this.#isGone) this.#child ??= system.processes().children(this.id)[0];
+    // A child that has exited may have been a command substitution.
+    if (this.hasOneChild && !this.#isGone && (this.#child === null || !isAlive(this.#child)))
+      this.#child = programBehind(this.id);
     return this.#daemon ?? this.#child ?? this.id;
   }
 

@@ -5,11 +5,10 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
-import { directCommand, inShell } from './direct-command.ts';
+import { type DirectCommand, directCommand, inShell } from './direct-command.ts';
 import { type Program, underLauncher } from './launcher.ts';
 import type { GroupLeader } from './leader.ts';
 import { closeEnds, markDescriptor, type Pipes } from './pipes.ts';
-import { withExec } from './simple-command.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /**
@@ -21,10 +20,12 @@ export function startOnPipes(
   env: ProcessSpec['env'],
   pipes: Pipes | null,
   failed: (error: Error) => void,
-): (GroupLeader & { readonly pid: number }) | null {
+): (GroupLeader & { readonly pid: number; readonly hasShell: boolean }) | null {
   let pid: number | undefined;
   try {
-    const child = spawnLeader(program, env, pipes);
+    const direct = directCommand(program.command, program.cwd, env['PATH']);
+    const hasShell = direct === null;
+    const child = spawnLeader(program, direct, env, pipes);
     pid = child.pid;
     // Once the process runs, only kill() could report an error here, and nobody calls it.
     child.on('error', (error) => pid === undefined && failed(error));
@@ -32,20 +33,24 @@ export function startOnPipes(
     const once: GroupLeader['once'] = (event, listener) => child.once(event, listener);
     if (pipes === null) {
       child.stdin?.on('error', () => {}); // nothing is ever written to it
-      return { pid, stdout: child.stdout, stderr: child.stderr, once };
+      return { pid, hasShell, stdout: child.stdout, stderr: child.stderr, once };
     }
     const [stdin, stdout, stderr] = pipes.ours;
     child.once('exit', () => closeEnds([stdin]));
-    return { pid, stdout: readFrom(stdout), stderr: readFrom(stderr), once };
+    return { pid, hasShell, stdout: readFrom(stdout), stderr: readFrom(stderr), once };
   } finally {
     if (pipes !== null) closeEnds(pid === undefined ? [...pipes.theirs, ...pipes.ours] : pipes.theirs);
   }
 }
 
-function spawnLeader(program: Program, env: ProcessSpec['env'], pipes: Pipes | null): ChildProcess {
+function spawnLeader(
+  program: Program,
+  direct: DirectCommand | null,
+  env: ProcessSpec['env'],
+  pipes: Pipes | null,
+): ChildProcess {
   const { command, cwd } = program;
-  const direct = directCommand(command, cwd, env['PATH']);
-  const { file, argv } = underLauncher(program, direct ?? inShell(withExec(command, cwd, env)));
+  const { file, argv } = underLauncher(program, direct ?? inShell(command));
   const [argv0 = file, ...args] = argv;
   return spawn(file, args, {
     argv0,

@@ -209,7 +209,7 @@ export class SupervisedProcess {
     return this.group?.pid ?? 0;
   }
 
-  /** The pid that is shown: `pid`, unless a shell leads the terminal of the program. */
+  /** The pid that is shown: `pid`, unless that is the shell of a simple command. */
   get programPid(): number {
     return this.group?.programPid ?? 0;
   }

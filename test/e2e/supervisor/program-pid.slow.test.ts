@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { freeClientPort } from '../../support/ports.ts';
+import { isRunning } from '../../support/processes.ts';
 import { project } from './shell-project.ts';
 
 const server = `require('fs').appendFileSync('seen', process.pid + ' ' + process.env.A + '\\n'); setInterval(() => {}, 1000)`;
@@ -14,6 +15,31 @@ it.each([false, true])('the PID of one simple command is that of its program, wi
   await succeed('clusterctl start --detach --base-port auto');
   const seen = await valueAt(1);
   expect(seen).toBe(`${JSON.parse(await succeed('clusterctl status --json')).processes[0].pid} a b`);
+});
+
+it.for([
+  ['setpgrp', 'stop web'],
+  ['setsid', 'stop web'],
+  ['setsid', 'fault kill web'],
+])('a program that calls %s runs, has the shown PID, and ends at %s', async ([call, command], test) => {
+  const { write, succeed, bash, valueAt } = project();
+  test.skip((await bash('perl -MPOSIX -e 1')).failed, 'needs perl');
+  write(
+    'server.pl',
+    `use POSIX; sub note { open my $file, '>>', 'seen'; print $file "@_\\n"; close $file }
+    (${call === 'setsid' ? 'POSIX::setsid() > 0' : 'setpgrp(0, 0)'}) or note('refused');
+    $SIG{INT} = $SIG{TERM} = sub { note('stopped'); exit }; note($$); sleep 1000`,
+  );
+  // bash replaces itself with the program, as it does under goreman.
+  test.skip((await bash('/bin/sh -c "ps -o comm= -p \\$\\$"')).all.includes('ps'), 'needs a /bin/sh that forks');
+  write('Procfile', 'web: perl server.pl "$(sleep 0.2)" $PORT\nother: sleep 1000');
+  await succeed('clusterctl start --detach --base-port auto');
+  const seen = await valueAt(1);
+  const { pid } = JSON.parse(await succeed('clusterctl status --json')).processes[0];
+  expect(seen).toBe(String(pid));
+  await succeed(`clusterctl ${command}`);
+  await expect.poll(() => isRunning(pid)).toBe(false);
+  if (command === 'stop web') expect(await valueAt(2)).toBe('stopped');
 });
 
 it('a member is paused if its server is suspended, and not if only its shell or a helper is', async () => {
