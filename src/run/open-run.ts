@@ -11,7 +11,7 @@ import { deleteClusterData, portOptions } from './planned-specs.ts';
 import { processSettings } from './process-settings.ts';
 import { type Prepared, prepare, warningsOf } from './process-specs.ts';
 import { ownEnvFiles } from './read-config.ts';
-import { unusedPathWarnings } from './read-env.ts';
+import { unusedLineWarnings } from './read-env.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
 import { openResources } from './resources.ts';
 import { Run, type RunHost } from './run.ts';
@@ -54,7 +54,7 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
     const ownFiles = plan.planned.specs.flatMap((spec) =>
       ownEnvFiles(processSettings(spec, plan.config, plan.options).all, plan.options),
     );
-    reportAll([...unusedPathWarnings(plan.fileVariables, ownFiles), ...warningsOf(prepared.value), ...taken], report);
+    reportAll([...unusedLineWarnings(plan.fileVariables, ownFiles), ...warningsOf(prepared.value), ...taken], report);
     if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
     if (guard.reason !== null) return failed(guard.reason);
     run = new Run(plan, prepared.value, resources.value, host, guard);

@@ -28,7 +28,7 @@ import {
 } from './planned-specs.ts';
 import { processSettings } from './process-settings.ts';
 import { configFile, type Reader, readConfig, withEnvRules, withSharedTemplates } from './read-config.ts';
-import { readEnvFiles } from './read-env.ts';
+import { readEnvFiles, readMembersEnvFiles } from './read-env.ts';
 import type { RemoteSettings } from './remote-settings.ts';
 import { type Refusal, reportAll } from './report.ts';
 import { planServices } from './services.ts';
@@ -69,7 +69,8 @@ export async function readPlan(
   const declared = await withDeclaredFiles(options);
   if (options.skipsBrokenDotenv && declared.envFiles === null && !readEnvFiles(declared, () => {}).ok)
     return readPlan({ ...options, envFiles: [] }, reader, scaled);
-  const variables = readEnvFiles(declared, reader.report, { environment: reader.environment ?? process.env });
+  const readVariables = options.members !== null && options.application === null ? readMembersEnvFiles : readEnvFiles;
+  const variables = readVariables(declared, reader.report, { environment: reader.environment ?? process.env });
   if (!variables.ok) return variables;
   const release = releaseEnvOf(options);
   if (!release.ok) {

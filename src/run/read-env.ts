@@ -5,12 +5,14 @@ import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { emptyPipeHints, readProjectFile } from '../base/files/piped-files.ts';
 import { errnoCode } from '../base/go/errno.ts';
+import { groupBy } from '../base/group-by.ts';
 import { atPlace, type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { effectiveTemplates, mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
 import type { EnvFile, IsDeferred, Surroundings } from '../supervisor/env-file/model.ts';
 import { overmindVariables } from '../supervisor/env-file/overmind-values.ts';
+import { withOverrides } from '../supervisor/env-file/overrides.ts';
 import { parseEnvFile } from '../supervisor/env-file/parse.ts';
 import { problemsOf, reversedOrderErrors } from '../supervisor/env-file/problems.ts';
 import { defaultEnvRules } from '../supervisor/env-file/rules.ts';
@@ -34,6 +36,8 @@ interface WantedFile {
 /** This file may be missing, but a file that the user names may not. A folder of this name belongs to another program, such as a venv. */
 const defaultFile = '.env';
 const overmindFile = '.overmind.env';
+/** The settings of etcd and of clusterctl, and those of the runtimes of bundled and real members. */
+const memberVariable = /^(?:ETCD_|CLUSTERCTL_|NODE_|SSL_CERT_|GO(?:MAXPROCS|MEMLIMIT|GC|DEBUG)$)/;
 
 /** Returns the files that these options mean, whether they exist or not. */
 export function envFilesOf({ envFiles }: Pick<RunOptions, 'envFiles'>): readonly string[] {
@@ -58,23 +62,31 @@ export function readEnvFiles(
   const isTest = options.isIsolated === true;
   if (rules !== 'overmind' && options.members === null && options.envFiles === null && existsSync(overmindFile))
     report(qualifier('ignored-file', `${overmindFile} is ignored: --env-rules overmind reads it`));
-  const files: EnvFile[] = [];
-  /** The same files, of which the last wins. */
-  const ranked: EnvFile[] = [];
-  const around = { ...others, environment, earlier: ranked };
-  for (const wanted of wantedFiles(options, () => overmindVariables(around))) {
+  const texts: string[] = [];
+  const parsed: EnvFile[] = [];
+  /** The indexes of the files, of which the last wins. */
+  const ranks: number[] = [];
+  const ranked = (all: readonly EnvFile[]) => ranks.flatMap((index) => all[index] ?? []);
+  const around = () => ({ ...others, environment: referable(environment, others.withheld), earlier: ranked(parsed) });
+  for (const wanted of wantedFiles(options, () => overmindVariables(around()))) {
     const text = readEnvText(wanted, options, report);
     if (!text.ok) return text;
     if (text.value === null) continue;
     if (!checked.has(resolve(wanted.name)) && !checkPipe(wanted.name, isTest, report)) return err('usage');
     checked.add(resolve(wanted.name));
-    const file = parseEnvFile(wanted.name, text.value, rules, around);
-    files.push(file);
-    ranked.splice(ranked.length - (rules === 'goreman' ? (wanted.position ?? 0) : 0), 0, file);
+    parsed.push(parseEnvFile(wanted.name, text.value, rules, around()));
+    ranks.splice(ranks.length - (rules === 'goreman' ? (wanted.position ?? 0) : 0), 0, texts.length);
+    texts.push(text.value);
   }
 
-  const names = files.map(({ file }) => file);
-  const variables = mergeEnvFiles(ranked, environment, rules).toSorted(
+  const names = parsed.map(({ file }) => file);
+  const files =
+    rules === 'goreman' && parsed.length > 1
+      ? withOverrides(parsed, ranks, (at, more) =>
+          parseEnvFile(names[at] ?? '', texts[at] ?? '', rules, { ...around(), ...more }),
+        )
+      : parsed;
+  const variables = mergeEnvFiles(ranked(files), environment, rules).toSorted(
     (one, other) => names.indexOf(one.file) - names.indexOf(other.file),
   );
   const used = variables.filter(({ key, shadowedBy }) => shadowedBy === null && isNeeded(key));
@@ -86,6 +98,30 @@ export function readEnvFiles(
   ];
   reportProblems(problems, report);
   return problems.some(({ severity }) => severity === 'error') ? err('usage') : ok(variables);
+}
+
+/** Returns the environment as references see it. The caller's shell has set `_` and PWD, but a value must not depend on the caller. */
+function referable({ _, ...environment }: EnvironmentVariables, withheld?: EnvironmentVariables): EnvironmentVariables {
+  return withheld?.['PWD'] === undefined ? { ...environment, PWD: process.cwd() } : environment;
+}
+
+/**
+ * Reads the files of a run of members alone. A variable with an error refuses that run only if a member reads it. Any other is left out
+ * with a warning, because it belongs to an application that does not run.
+ */
+export function readMembersEnvFiles(
+  options: EnvChoice,
+  report: Report,
+  reading: EnvReading,
+): Result<readonly Variable[], Refusal> {
+  const variables = readEnvFiles(options, report, { ...reading, isNeeded: (key) => memberVariable.test(key) });
+  if (!variables.ok) return variables;
+  const invalid = variables.value.filter(
+    ({ errorIfUsed, shadowedBy }) => errorIfUsed !== undefined && shadowedBy === null,
+  );
+  for (const { key, errorIfUsed, file, line } of invalid)
+    report(qualifier('env-line', `${key} is left out, because ${errorIfUsed?.message}`, `${file}:${line}`));
+  return ok(variables.value.filter((variable) => !invalid.includes(variable)));
 }
 
 /** Reports a file that is an empty pipe. Returns false if that refuses the run: a test would pass without the file's settings. */
@@ -105,7 +141,7 @@ export function readOwnEnvFiles(
   report: Report,
   { environment = process.env, ...others }: Omit<EnvReading, 'overridden' | 'isDeferred'> = {},
 ): Result<readonly Variable[], Refusal> {
-  const inherited = Object.entries(environment).flatMap(([name, value]) =>
+  const inherited = Object.entries(referable(environment, others.withheld)).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, protect(value)]],
   );
   const overridden = { ...Object.fromEntries(inherited), ...effectiveTemplates(shared) };
@@ -134,23 +170,26 @@ function readEnvText(
 }
 
 /**
- * Returns a warning if the environment overrides the PATH of an env file. Overriding other variables is a choice of the
- * user, but every environment has a PATH. `ownFiles` are the `envFile`s of processes, which override the environment.
+ * Returns a warning for PATH, and for each variable that extends itself, if the environment overrides it. Overriding other variables
+ * is a choice of the user. `ownFiles` are the `envFile`s of processes, which override the environment.
  */
-export function unusedPathWarnings(
+export function unusedLineWarnings(
   variables: readonly Variable[],
   ownFiles: readonly string[],
-  path = process.env['PATH'],
+  environment: EnvironmentVariables = process.env,
 ): readonly Qualifier[] {
-  const assignments = variables.filter(({ key }) => key === 'PATH');
-  const last = assignments.at(-1);
-  const isUsed = ({ shadowedBy, value, file }: Variable) =>
-    shadowedBy === null || value === path || ownFiles.some((own) => resolve(own) === resolve(file));
-  if (last === undefined || assignments.some(isUsed)) return [];
-  const remedy = 'move it to defaults.env in clusterctl.yaml, as in PATH: ./bin:$PATH';
-  return [
-    qualifier('env-line', `${last.file}:${last.line}: PATH is not used, because the environment has one: ${remedy}`),
-  ];
+  const isUsed = ({ key, shadowedBy, value, file }: Variable) =>
+    shadowedBy === null || value === environment[key] || ownFiles.some((own) => resolve(own) === resolve(file));
+  return [...groupBy(variables, ({ key }) => key)].flatMap(([key, assignments]) => {
+    const last = assignments.at(-1);
+    const isExtension = key === 'PATH' || assignments[0]?.builtFrom?.includes(key) === true;
+    if (last === undefined || !isExtension || assignments.some(isUsed)) return [];
+    const remedy = `move it to defaults.env in clusterctl.yaml, as in ${key}: ${key === 'PATH' ? './bin' : 'VALUE'}:$${key}`;
+    return qualifier(
+      'env-line',
+      `${last.file}:${last.line}: ${key} is not used, because the environment has one: ${remedy}`,
+    );
+  });
 }
 
 /** Yields the files to read. By overmind's rules a file may choose later files, so `known` returns the variables so far. */

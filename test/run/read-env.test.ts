@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { unusedPathWarnings } from '../../src/run/read-env.ts';
+import { unusedLineWarnings } from '../../src/run/read-env.ts';
 import { mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
 import { parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
 import type { EnvRules } from '../../src/supervisor/env-file/rules.ts';
@@ -14,7 +14,7 @@ it.each<[string, EnvRules, number]>([
 ])('%s by the rules of %s gets %i warnings', (text, rules, count) => {
   const environment = { PATH: '/usr/bin', HOME: '/home' };
   const variables = mergeEnvFiles([parseEnvFile('.env', text, rules, { environment })], environment, rules);
-  expect(unusedPathWarnings(variables, [], environment.PATH)).toHaveLength(count);
+  expect(unusedLineWarnings(variables, [], environment)).toHaveLength(count);
 });
 
 it.each([
@@ -27,7 +27,7 @@ it.each([
     environment,
     'goreman',
   );
-  expect(unusedPathWarnings(variables, [ownFile], environment.PATH)).toHaveLength(count);
+  expect(unusedLineWarnings(variables, [ownFile], environment)).toHaveLength(count);
 });
 
 it.each<[EnvRules, string]>([

@@ -91,8 +91,12 @@ interface Generated {
 }
 
 /** Plans with fixed ports, because the ports that are free on this machine mean nothing on another machine. */
-async function planExport(options: RunOptions, variables: readonly Variable[]): ReturnType<typeof planWithConfig> {
-  const reader = { report: warn, checkKeys: keyProblems, ...exportedEnvironment };
+async function planExport(
+  options: RunOptions,
+  variables: readonly Variable[],
+  isContainer: boolean,
+): ReturnType<typeof planWithConfig> {
+  const reader = { report: warn, checkKeys: keyProblems, ...exportedEnvironment(isContainer) };
   const plan = await planWithConfig(options, variables, reader);
   if (!plan.ok || plan.value.options.basePort !== 'auto') return plan;
   warn(
@@ -104,8 +108,13 @@ async function planExport(options: RunOptions, variables: readonly Variable[]): 
   return planWithConfig({ ...options, basePort: defaultBasePort }, variables, reader);
 }
 
-/** The init system has none of the variables of this shell, but a PATH. */
-const exportedEnvironment = { environment: { PATH: systemPath }, withheld: process.env };
+/** The init system has none of the variables of this shell, but a PATH. A container does not run in this folder either. */
+function exportedEnvironment(isContainer: boolean) {
+  return {
+    environment: { PATH: systemPath },
+    withheld: { ...process.env, PWD: isContainer ? process.cwd() : undefined },
+  };
+}
 
 /** Another default would give existing exports new, empty volumes. */
 const sharedProjectHint =
@@ -123,11 +132,11 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   if (mistake !== null) return misused(mistake);
 
   const options = await withDeclaredFiles(runOptions(flags, names));
-  const variables = readEnvFiles(options, warn, exportedEnvironment);
+  const variables = readEnvFiles(options, warn, exportedEnvironment(isEngine(format)));
   if (!variables.ok) return exitCode[variables.error];
   const release = releaseEnvOf(options);
   if (!release.ok) return misused(release.error);
-  const plan = await planExport(options, variables.value);
+  const plan = await planExport(options, variables.value, isEngine(format));
   if (!plan.ok) return exitCode[plan.error];
   const { config } = plan.value;
   const ofBundled = { ...release.value, ...recoveryEnvOf(options, config) };

@@ -12,6 +12,20 @@ import { isOurs, protect } from './template.ts';
 
 const escapes: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '"': '"', '\\': '\\', $: '$$' };
 const quoting = 'single quotes around the value keep a $';
+/**
+ * A login sets these, so their values in the environment are no choice to override a file: `USER=app` and `URL=db://$USER@host`
+ * mean app, whoever is logged in.
+ */
+const loginVariable =
+  /^(?:USER|USERNAME|LOGNAME|UID|GID|HOME|SHELL|PATH|PWD|OLDPWD|SHLVL|HOSTNAME|MAIL|TERM|TMPDIR|DISPLAY|LANG|LANGUAGE|LC_\w+)$/;
+/** A password hash in crypt's format: a scheme such as `$2b` or `$argon2id`, and at least two fields. */
+const passwordHash = /\$\$?(?:\d\w*|argon2\w*|scrypt|pbkdf2[\w-]*|apr1|g?y(?=\$j))(?:\$[\w./+=-]+(?:,\w+=\w+)*){2,}/;
+/** What has only literal dollar signs: a hash, `$$`, and the shell's `_`, which is the path of the last program. */
+const literal = String.raw`${passwordHash.source}|\$\$|\$_(?!\w)|\$\{_\}`;
+const tokens = {
+  quoted: new RegExp(String.raw`(${literal})|\\.|\$[({]`, 'gs'),
+  unquoted: new RegExp(String.raw`(${literal})|\\\$|\$[({]`, 'g'),
+};
 
 export class DefaultValues implements ValueRules {
   readonly #around: Surroundings;
@@ -19,7 +33,7 @@ export class DefaultValues implements ValueRules {
   #ofEarlierLines: ReadonlyMap<string, Assignment> = new Map();
   readonly #interpolation = new Interpolation(
     (name, key) => this.#lookUp(name, key),
-    (name) => /[a-z]/.test(name) && !Object.hasOwn(this.#around.withheld ?? {}, name),
+    (name, key) => name !== key && /[a-z]/.test(name) && !Object.hasOwn(this.#around.withheld ?? {}, name),
   );
 
   constructor(around: Surroundings) {
@@ -34,17 +48,20 @@ export class DefaultValues implements ValueRules {
   expand(key: string, text: string, isQuoted: boolean, earlierLines: ReadonlyMap<string, Assignment>): Expanded {
     this.#ofEarlierLines = earlierLines;
     const result = this.#interpolation.apply(key, inComposeSyntax(text, isQuoted));
-    const { sources } = this.#interpolation;
+    const referred = [...this.#interpolation.sources].flatMap((name) => this.#assigned(name, key) ?? []);
+    const sources = new Set([...this.#interpolation.sources, ...referred.flatMap(({ builtFrom = [] }) => builtFrom)]);
     if (!result.ok) return { template: protect(text), sources, errorIfUsed: result.error };
-    const inherited = [...sources].map((name) => this.#assigned(name)?.errorIfUsed).find((one) => one !== undefined);
+    const inherited = referred.find(({ errorIfUsed }) => errorIfUsed !== undefined)?.errorIfUsed;
     return { template: result.value.template, sources, inherited, ...this.#defectsOf(key, result.value) };
   }
 
-  #defectsOf(key: string, { unset, hasCommand }: Interpolated): Pick<Expanded, 'errorIfUsed' | 'warning'> {
+  #defectsOf(key: string, { unset: all, hasCommand }: Interpolated): Pick<Expanded, 'errorIfUsed' | 'warning'> {
     if (hasCommand) {
       const hint = `no command is run: write the value itself; ${quoting}`;
       return { errorIfUsed: { code: 'command', message: `the value of ${key} has a $(command)`, hint } };
     }
+    // A variable that extends itself, as in PYTHONPATH=$PYTHONPATH:src, may be unset.
+    const unset = all.filter(({ name, isWholeValue }) => name !== key || isWholeValue);
     if (unset.length === 0) return {};
     const { message, hint } = this.#missing(unset);
     return unset.every(({ isWholeValue }) => isWholeValue)
@@ -68,7 +85,7 @@ export class DefaultValues implements ValueRules {
 
   #lookUp(name: string, key: string): ReturnType<Lookup> {
     const { environment, overridden, isDeferred } = this.#around;
-    const assigned = this.#assigned(name);
+    const assigned = this.#assigned(name, key);
     if (assigned !== undefined) return referredTemplate(assigned, key, overridden);
     if (isDeferred(name, key)) return { isDeferred: true };
     if (Object.hasOwn(overridden, name)) return overridden[name];
@@ -76,9 +93,15 @@ export class DefaultValues implements ValueRules {
     return inherited === undefined ? undefined : protect(inherited);
   }
 
-  /** The PORT of another file does not count, because each process has its own. */
-  #assigned(name: string): Assignment | undefined {
-    return this.#ofEarlierLines.get(name) ?? (isOurs(name) ? undefined : this.#ofEarlierFiles.get(name));
+  /** Returns the assignment that a reference in the value of `key` means, unless the environment overrides it. */
+  #assigned(name: string, key: string): Assignment | undefined {
+    // The PORT of another file does not count, because each process has its own.
+    if (isOurs(name)) return this.#ofEarlierLines.get(name);
+    const earlier = this.#ofEarlierLines.get(name) ?? this.#ofEarlierFiles.get(name);
+    if (name === key || loginVariable.test(name)) return earlier;
+    const { environment, overrideOf } = this.#around;
+    if (Object.hasOwn(environment, name) && environment[name] !== undefined) return undefined;
+    return overrideOf?.(name, key) ?? earlier;
   }
 }
 
@@ -88,9 +111,12 @@ export class DefaultValues implements ValueRules {
  */
 function inComposeSyntax(text: string, isQuoted: boolean): string {
   const closing: Readonly<Record<string, number>> = { '${': text.lastIndexOf('}'), '$(': text.lastIndexOf(')') };
-  return text.replace(isQuoted ? /\\.|\$[$({]/gs : /\\\$|\$[$({]/g, (token: string, at: number) => {
-    if (token === '$$') return '$$$$';
-    if (token.startsWith('\\')) return escapes[token.charAt(1)] ?? token;
-    return at < (closing[token] ?? -1) ? token : `$${token}`;
-  });
+  return text.replace(
+    tokens[isQuoted ? 'quoted' : 'unquoted'],
+    (token: string, kept: string | undefined, at: number) => {
+      if (kept !== undefined) return kept.replaceAll('$', () => '$$');
+      if (token.startsWith('\\')) return escapes[token.charAt(1)] ?? token;
+      return at < (closing[token] ?? -1) ? token : `$${token}`;
+    },
+  );
 }

@@ -37,7 +37,7 @@ const token = /\$(?:[$(]|([A-Za-z_]\w*)|\{(?:([A-Za-z_]\w*)(\}|:?[-+?]))?)/g;
 /** Interpolates the values of one file, which share the limit on their length. */
 export class Interpolation {
   readonly #lookUp: Lookup;
-  readonly #staysText: (name: string) => boolean;
+  readonly #staysText: (name: string, key: string) => boolean;
   /** The length of all texts that references have been replaced by, in characters. Nested references count too. */
   #length = 0;
   #key = '';
@@ -46,7 +46,7 @@ export class Interpolation {
   #sources = new Set<string>();
 
   /** `staysText` says whether a `$name` without braces is text while that variable is unset. */
-  constructor(lookUp: Lookup, staysText: (name: string) => boolean = () => false) {
+  constructor(lookUp: Lookup, staysText: (name: string, key: string) => boolean = () => false) {
     this.#staysText = staysText;
     this.#lookUp = lookUp;
   }
@@ -108,7 +108,7 @@ export class Interpolation {
     const found = this.#lookUp(name, this.#key);
     if (typeof found === 'object') return this.#deferred(reference, depth);
 
-    if (found === undefined && !isBraced && this.#staysText(name)) return ok(protect(`$${name}`));
+    if (found === undefined && !isBraced && this.#staysText(name, this.#key)) return ok(protect(`$${name}`));
 
     this.#sources.add(name);
     const isMissing = found === undefined || (found === '' && operator.startsWith(':'));

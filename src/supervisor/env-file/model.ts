@@ -35,6 +35,8 @@ export interface Surroundings {
   /** For the `envFile` of a process: the variables that the file overrides. The default rules and Compose's refer to these variables. */
   readonly overridden: Templates;
   readonly isDeferred: IsDeferred;
+  /** By the default rules: returns the assignment of another file that decides `name`, for a reference in the value of `key`. */
+  readonly overrideOf?: (name: string, key: string) => Assignment | undefined;
   /** Present for an export: the variables that a start would have, and the export lacks. */
   readonly withheld?: EnvironmentVariables | undefined;
 }
