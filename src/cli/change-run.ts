@@ -1,8 +1,11 @@
 /** Asks a supervisor to change its run, for `stop`, `restart`, `scale`, `reload` and their forms below `run`. */
 
+import { pause } from '../base/pause.ts';
 import { qualifier } from '../base/qualifier.ts';
+import { askSupervisor } from '../supervisor/control/client.ts';
 import type { AnyRequest, ControlWarning, StartingRequest } from '../supervisor/control/protocol.ts';
 import { parseFormation } from '../supervisor/formation.ts';
+import { slowStopNotes } from '../supervisor/observe/cluster-progress.ts';
 import { complain, failed, misused, quoteOutput } from './complain.ts';
 import { askTarget, type ControlTarget, findSupervisor, type TargetValues } from './control-target.ts';
 import { exitCode } from './exit-codes.ts';
@@ -20,6 +23,9 @@ export const startFailures: FailureCodes = { 'stale-settings': exitCode.failed, 
 
 /** How long a command waits by default for the processes that the command has started. */
 export const defaultWatchMs = 5_000;
+
+/** A stop that is over within this time prints nothing. */
+const slowStopMs = 1_000;
 
 export const restartFlags = {
   rolling: switchFlag('Restart one process after the other'),
@@ -90,7 +96,10 @@ export async function changeTarget(
   flags: OutputValues,
   failures: FailureCodes,
 ): Promise<number> {
-  const reply = await askTarget(target, request);
+  const replied = new AbortController();
+  const explaining = request.command === 'stop' ? explainSlowStops(target, replied.signal) : null;
+  const reply = await askTarget(target, request).finally(() => replied.abort());
+  await explaining;
   if (!reply.ok) return failed(reply.error);
   const { status, warnings = [], notes = [] } = reply;
   printResult(flags, status, []);
@@ -101,4 +110,17 @@ export async function changeTarget(
     quoteOutput(output);
   }
   return warnings.flatMap(({ code }) => failures[code] ?? [])[0] ?? exitCode.ok;
+}
+
+/** Says once of each member that it waits for its clients, until `signal` is aborted. */
+async function explainSlowStops({ address }: ControlTarget, signal: AbortSignal): Promise<void> {
+  const said = new Set<string>();
+  for (await pause(slowStopMs, signal); !signal.aborted; await pause(slowStopMs, signal)) {
+    const reply = await askSupervisor(address, { command: 'observation' });
+    if (reply?.ok !== true || reply.observation === undefined) return;
+    for (const note of slowStopNotes(reply.observation).filter((one) => !said.has(one))) {
+      said.add(note);
+      complain(note);
+    }
+  }
 }

@@ -10,6 +10,12 @@
 export const adminSocketVariable = 'CLUSTERCTL_ADMIN_SOCKET';
 
 /**
+ * Names a file. While it exists, a member's stop ends streams and lock requests at once, whatever its `recovery`. Unlike a socket, it
+ * also serves any number of members that a script starts.
+ */
+export const stopEarlyVariable = 'CLUSTERCTL_STOP_EARLY_FILE';
+
+/**
  * Added to the path of the socket, this names a file with `AdminCommands`. A member reads it once it listens and before it talks to its
  * peers, so the faults of a run also apply to a member that starts in the middle of it.
  */
@@ -94,8 +100,6 @@ export type AdminRequest =
   | { readonly id: number; readonly op: 'move-leader'; readonly to: string }
   /** Begins or ends reports of Raft messages (`AdminMessage`) over this connection. They cost nothing while nobody asks for them. */
   | { readonly id: number; readonly op: 'messages'; readonly on: boolean }
-  /** The member's stop, which may have begun, ends streams and lock requests at once, whatever its `recovery`. */
-  | { readonly id: number; readonly op: 'stop-early' }
   /** Sends each of these peers a message that their transport counts and removes. This shows the effect of rules on an idle link. */
   | { readonly id: number; readonly op: 'probe'; readonly peers: readonly string[] };
 

@@ -3,7 +3,7 @@
 import type { Notice } from '../base/notice.ts';
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { adminSocketVariable } from '../etcd/admin-protocol.ts';
+import { adminSocketVariable, stopEarlyVariable } from '../etcd/admin-protocol.ts';
 import type { DiskTracers } from '../faults/disk/tracers.ts';
 import type { ClusterFabric } from '../faults/links/cluster-fabric.ts';
 import type { Relay } from '../faults/links/relay.ts';
@@ -278,6 +278,7 @@ async function processSpec(
   const hasTls = [...clusters.values()].some(({ peers }) => peers.scheme === 'https');
   const etcd = etcds.of(spec.name);
   const adminSocket = participant.etcd?.isBundled && admin !== null ? admin.socketOf(spec.name) : null;
+  const stopEarlyFile = admin === null ? undefined : `${admin.socketOf(spec.name)}.stop-early`;
   const ofProcess = processSettings(spec, config, options);
   const { all: settings, cwd, port, ports, graceMs, stopSignal } = ofProcess;
   const told = cluster === undefined || member === undefined ? {} : generatedEnv(cluster, member, stateDir);
@@ -306,6 +307,7 @@ async function processSpec(
     ...fabric.envOf(spec.name),
     ...etcds.releaseEnv(spec.name),
     ...(adminSocket !== null && { [adminSocketVariable]: adminSocket }),
+    ...(stopEarlyFile !== undefined && { [stopEarlyVariable]: stopEarlyFile }),
   };
   const checked = await readyCheckOf(spec.command, env, ofProcess, options);
   if (!checked.ok) return checked;
@@ -331,6 +333,7 @@ async function processSpec(
     ...(etcdName !== null && { etcdName }),
     ...(membership.value !== null && { membership: membership.value }),
     adminSocket,
+    ...(stopEarlyFile !== undefined && { stopEarlyFile }),
     ...(data && { data }),
     generated: member === undefined ? null : { dataDir, peerUrl: told['ETCD_INITIAL_ADVERTISE_PEER_URLS'] ?? '' },
     graceMs,

@@ -1,7 +1,9 @@
 /** Serves a member to its clients: the gRPC services, and the HTTP pages for people and monitoring. */
+import { existsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { Duration } from '../base/duration.ts';
 import { nodeRandom } from '../base/node-ports.ts';
+import { stopEarlyVariable } from '../etcd/admin-protocol.ts';
 import type { EtcdConfig } from './config/config.ts';
 import type { Exchange } from './gateway/exchange.ts';
 import type { HealthSource } from './gateway/health.ts';
@@ -93,7 +95,7 @@ export function serveClients(
       const isHopeless = () => !member.isQuorumConnected() || member.membership.isRemoved(member.memberId);
       const callsMs = member.requestTimeoutMs;
       const isLikeEtcd = !context.config.shortcuts.stopsEarly && !member.membership.isRemoved(member.memberId);
-      const waitsForAll = () => isLikeEtcd && context.admin?.stopsEarly !== true;
+      const waitsForAll = () => isLikeEtcd && !existsSync(environment[stopEarlyVariable] ?? '');
       // Lock requests need a moment to leave their queues.
       const lastMs = context.clock.monotonicMs() + callsMs - drainMs;
       let leaving = context.clock.after(drainMs, function leave() {

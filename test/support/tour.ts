@@ -27,7 +27,7 @@ interface Status {
 
 export class TourWalk implements AsyncDisposable {
   readonly #cwd = mkdtempSync(join(tmpdir(), 'clusterctl-tour-'));
-  readonly #env = { ...environmentIn(this.#cwd), TMPDIR: join(this.#cwd, 'tmp'), LANG: 'en_US.UTF-8' };
+  readonly #env = { ...environmentIn(this.#cwd, ''), TMPDIR: join(this.#cwd, 'tmp'), LANG: 'en_US.UTF-8' };
   readonly terminal: DashboardTerminal;
   #clients: ReadonlyMap<string, EtcdClient> | null = null;
 

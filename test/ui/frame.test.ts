@@ -159,8 +159,8 @@ it.each(['1x1', '10x5', '20x8', '37x11', '61x16', '133x20', '300x100'])(
 it('says whether writes work rather than how many processes are out of sight', () => {
   const processes = [...noQuorum.processes, ...Array.from({ length: 20 }, (_, at) => facts(3, { name: `web.${at}` }))];
   const title = (size: string) => plainText(draw({ ...noQuorum, processes }, size)[1] ?? '');
-  expect(title('80x24')).toMatch(/ Members ━+ 8 of 24 shown · No quorum, 1 of 3 connected: writes wait ━$/);
-  expect(title('60x15')).toMatch(/ Members ━* No quorum, 1 of 3 connected: writes wait ━$/);
+  expect(title('80x24')).toMatch(/ Members ━+ 8 of 24 shown · No quorum, 1 of 3 connected: writes time out ━$/);
+  expect(title('60x15')).toMatch(/ Members ━* No quorum, 1 of 3 connected: writes time out ━$/);
 });
 
 it('says the same in every theme, and without colours in mono', () => {
@@ -217,7 +217,7 @@ describe('a stopped member that the others follow', () => {
   });
 
   it('is no leader if it was elected before its exit', () => {
-    expect(screenAfter(2, exit)).toMatch(/∘ no leader.*writes wait.*etcd1 +○ stopped/s);
+    expect(screenAfter(2, exit)).toMatch(/∘ no leader.*writes may fail.*etcd1 +○ stopped/s);
   });
 });
 

@@ -6,7 +6,7 @@ import { qualifier } from '../../base/qualifier.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
 import { withCappedLag } from '../../supervisor/observe/capped-lag.ts';
-import { alarmWarnings, removedMembers } from '../../supervisor/observe/cluster-progress.ts';
+import { alarmWarnings, removedMembers, slowStopNotes } from '../../supervisor/observe/cluster-progress.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { bytesText, countText, latencyText } from '../../supervisor/observe/format.ts';
 import {
@@ -185,6 +185,7 @@ export function etcdLines(observation: Observation): string[] {
     ]),
     ...alarmWarnings(observation),
     ...etcds.flatMap(silenceOf),
+    ...slowStopNotes(observation),
     ...removedMembers(observation).map((name) => `${name} has been removed from its cluster`),
     ...processes.flatMap(({ name, state, proxy }) =>
       proxy === undefined ? [] : [`${name}: a proxy at ${proxy}, ${state}`],

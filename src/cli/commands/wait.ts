@@ -18,6 +18,7 @@ import {
   clustersOf,
   milestoneCheck,
   withMembers,
+  withStoppingMembers,
 } from '../../supervisor/observe/cluster-progress.ts';
 import { isEtcd, isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
@@ -242,7 +243,8 @@ async function clustersMissing(
   // The supervisor may have another clock than this command.
   const beganMs = observation.atMs - (performance.now() - askedMs);
   goal.problemOf ??= milestoneCheck(milestone, beganMs, (name) => !otherEtcds.some((etcd) => etcd.name === name));
-  const problem = observed.length === 0 ? null : goal.problemOf(withMembers(observation, observed));
+  const problem =
+    observed.length === 0 ? null : goal.problemOf(withStoppingMembers(withMembers(observation, observed)));
   if (problem !== null || (isReported && names.length === 0)) return later(problem);
 
   // Etcds that are named must follow the leader themselves.

@@ -70,7 +70,6 @@ export class Admin {
   #reconciling: NodeJS.Timeout | undefined;
   #listening: Promise<void> | null = null;
   #subject: Subject | null = null;
-  #stopsEarly = false;
 
   private constructor(options: AdminOptions) {
     this.#options = options;
@@ -173,11 +172,6 @@ export class Admin {
     return done.ok ? { id, ok: true } : { id, ok: false, error: done.error };
   }
 
-  /** Whether the supervisor has asked for the shortcut of that name. */
-  get stopsEarly(): boolean {
-    return this.#stopsEarly;
-  }
-
   async #execute(request: Exclude<AdminRequest, { op: 'status' | 'lose-power' }>): Promise<Result<void, string>> {
     switch (request.op) {
       case 'set-links':
@@ -190,9 +184,6 @@ export class Admin {
         return this.#moveLeader(request.to);
       case 'messages':
         return ok(undefined); // the server itself knows who has asked
-      case 'stop-early':
-        this.#stopsEarly = true;
-        return ok(undefined);
       case 'probe':
         return this.#probe(request.peers);
       default:

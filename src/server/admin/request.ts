@@ -45,7 +45,6 @@ const requests: Readonly<Record<AdminRequest['op'], Check<AdminRequest>>> = {
     log: orElse(flag, undefined),
   }),
   'move-leader': atLeast({ ...head('move-leader'), to: anyText }),
-  'stop-early': atLeast(head('stop-early')),
   messages: atLeast({ ...head('messages'), on: flag }),
   probe: atLeast({ ...head('probe'), peers: anyListOf(anyText) }),
 };

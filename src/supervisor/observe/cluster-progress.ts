@@ -21,6 +21,8 @@ import {
   type Observation,
   type ProcessFacts,
   type RunEvent,
+  takesPartInRaft,
+  waitsForClients,
 } from './model.ts';
 
 /** A state of the clusters that commands, programs and scenarios can wait for. */
@@ -142,6 +144,27 @@ export function withClusters(observation: Observation, names?: readonly string[]
   const wanted = names ?? (clusters.length === 0 ? [etcdCluster] : clusters.map(({ name }) => name));
   const members = processes.filter(isMember).filter((one) => wanted.includes(clusterNameOf(one)));
   return withMembers(observation, members);
+}
+
+/**
+ * Returns the observation as Raft sees it, in which a stopping etcd still runs. The other functions here do not count such a member,
+ * because clients and the steps of scenarios cannot use it.
+ */
+export function withStoppingMembers(observation: Observation): Observation {
+  const processes = observation.processes.map(
+    (one): ProcessFacts => (takesPartInRaft(one) ? { ...one, state: 'running' } : one),
+  );
+  return { ...observation, processes };
+}
+
+/** Returns a sentence for each etcd whose stop waits for its clients. */
+export function slowStopNotes({ processes }: Observation): readonly string[] {
+  return processes
+    .filter(waitsForClients)
+    .map(
+      ({ name }) =>
+        `${name} is stopping, and waits for the open requests of its clients, such as watches (by default up to 7 s)`,
+    );
 }
 
 /** Returns the name by which people mean the cluster of a member. */

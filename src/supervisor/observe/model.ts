@@ -98,6 +98,18 @@ export function isEtcd<T extends ProcessFacts>(process: T): process is T & { rea
   return process.member?.source === 'admin' || process.member?.source === 'poll';
 }
 
+/** Whether the process runs, or is an etcd that has yet to exit: it leads and votes until then, but takes no new clients. */
+export function takesPartInRaft(process: ProcessFacts): boolean {
+  return (
+    process.state === 'running' || (process.state === 'stopping' && isEtcd(process) && process.member.role !== null)
+  );
+}
+
+/** Whether a stopping etcd has closed its client port, and goes on. It waits for open requests then, such as watches. */
+export function waitsForClients(process: ProcessFacts): boolean {
+  return process.state === 'stopping' && takesPartInRaft(process) && process.member?.clientError != null;
+}
+
 type EtcdFacts = MemberFacts & { readonly source: 'admin' | 'poll' };
 
 /** What the supervisor concludes about a cluster that `clusterctl.yaml` declares. */

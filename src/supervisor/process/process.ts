@@ -1,14 +1,15 @@
 /** Supervises one process across restarts: executes the state machine's effects, and feeds it the results. */
 
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { unreachable } from '../../base/assert.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { system } from '../../base/system/system.ts';
+import { tryOr } from '../../base/try-or.ts';
 import type { ClientShims } from '../containers/client-shims.ts';
 import { containerAddresses } from '../containers/container-addresses.ts';
 import { ProcessContainers } from '../containers/process-containers.ts';
 import type { StopTimeout } from '../containers/stop-timeouts.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
-import { askMember } from '../etcd/admin-client.ts';
 import { isFailureNote, requestedExitNote } from '../history/exit-notes.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import type { Address } from '../participant.ts';
@@ -34,8 +35,6 @@ import type { Wish } from './wish.ts';
 const surveyIntervalMs = 20;
 /** How long a leader may survive SIGKILL before it is given up. */
 const lastMs = 1_000;
-
-const stopEarlyTimeoutMs = 1_000;
 
 export class SupervisedProcess {
   /** What is still to be done with it. `start` and `stop` fulfil a wish, and `kill` cancels it. */
@@ -63,8 +62,6 @@ export class SupervisedProcess {
   #priorListeners: readonly PriorListener[] = [];
   #priorLookup: Promise<unknown> | null = null;
   #starts = 0;
-  /** The last instance that was asked to stop early. */
-  #hurried = 0;
   /** The number of the last instance that has been ready. */
   #lastReady = 0;
   #startedAt: Date | null = null;
@@ -251,14 +248,13 @@ export class SupervisedProcess {
   }
 
   /**
-   * Asks a bundled member not to wait for its clients' streams when it stops, as etcd would for 7 s. The request may
+   * Asks its bundled members not to wait for their clients' streams when they stop, as etcd would for 7 s. The request may
    * arrive after the stop signal. Call this only if this instance is about to stop, and no test judges that stop.
    */
   stopEarly(): void {
-    const { adminSocket } = this.#spec;
-    if (adminSocket === null || this.isDown || this.#hurried === this.#starts) return;
-    this.#hurried = this.#starts;
-    void askMember(adminSocket, { op: 'stop-early' }, stopEarlyTimeoutMs);
+    const { stopEarlyFile } = this.#spec;
+    // Without the file, as after a logout has removed its folder, the stop only takes longer.
+    if (stopEarlyFile !== undefined && !this.isDown) tryOr(() => writeFileSync(stopEarlyFile, ''), undefined);
   }
 
   #end(type: 'stop' | 'restart', signal: Signal, turn: Promise<unknown> | undefined): void {
@@ -465,7 +461,8 @@ export class SupervisedProcess {
     this.#starts++;
     this.#told = false;
     this.#startedAt = new Date();
-    const { greeting, cwd, ready } = this.#spec;
+    const { greeting, cwd, ready, stopEarlyFile } = this.#spec;
+    if (stopEarlyFile !== undefined && existsSync(stopEarlyFile)) rmSync(stopEarlyFile, { force: true });
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
     const env = this.#instance.start(this.variables, streams, (group) => {
       const isStarting = () => this.#state.type === 'running' && this.#lastReady < this.#starts;

@@ -52,6 +52,8 @@ export interface ProcessSpec extends CopiedSettings {
   readonly membership?: Membership;
   /** Where the admin socket is, if the process is an etcd that offers such a socket (etcd/admin-protocol.ts). */
   readonly adminSocket: string | null;
+  /** The file that makes the bundled members among its processes stop at once. Absent if the run has no folder for it. */
+  readonly stopEarlyFile?: string;
   /** Null unless the process is a member of a generated cluster. */
   readonly generated: { readonly dataDir: string; readonly peerUrl: string } | null;
   /** Lines to log when the process starts. */

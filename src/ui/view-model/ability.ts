@@ -16,6 +16,7 @@ import {
   leaderless,
   type Member,
   type Observation,
+  takesPartInRaft,
 } from '../../supervisor/observe/model.ts';
 import { printable, type Span } from './line.ts';
 import { outsideLeaders } from './outside-leaders.ts';
@@ -56,8 +57,15 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
       member.role === 'leader' &&
       reached.filter((peer) => (peer.member.term ?? 0) <= (member.term ?? 0)).length >= quorum,
   );
-  const count = led?.reached.length ?? Math.max(0, ...groups.map(({ reached }) => reached.length));
-  const share = `${count} of ${voters.length} connected${outside > 0 ? `, ${outside} outside` : ''}`;
+  const largest = (led ?? groups.toSorted((a, b) => b.reached.length - a.reached.length)[0])?.reached ?? [];
+  const count = largest.length;
+  // A stopping member is part of the quorum, but refuses clients.
+  const stopping = largest.filter(({ state }) => state === 'stopping').length;
+  const share = [
+    `${count - stopping} of ${voters.length} connected`,
+    ...(stopping > 0 ? [`${stopping} stopping`] : []),
+    ...(outside > 0 ? [`${outside} outside`] : []),
+  ].join(', ');
   const alarm = alarmText(members, steady);
   if (alarm !== null) return { text: `${alarm}, ${share}: writes fail`, style: 'bad' };
   if (led === undefined) {
@@ -66,19 +74,22 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
     if (followsOutsider(members)) return { text: `${share}: the leader is outside this run`, style: 'dim' };
     if (count < needed && isMembershipUnknown(members))
       return { text: `Membership unknown, ${share}: writes may work`, style: 'warn' };
-    if (count < needed) return { text: `No quorum, ${share}: writes wait`, style: 'bad' };
+    if (count < needed) return { text: `No quorum, ${share}: writes time out`, style: 'bad' };
     if (voters.every(({ member }) => member.role === null))
       return { text: 'No member has reported its role', style: 'warn' };
-    return { text: `No leader, ${share}: writes wait`, style: 'warn' };
+    // A write waits for the next leader, unless its member has already forwarded it to the last one.
+    return { text: `No leader, ${share}: writes may fail`, style: 'warn' };
   }
   const { one: leader, reached } = led;
   if (reached.filter((peer) => replicates(leader, peer, steady)).length < quorum)
-    return { text: `No replication, ${share}: writes wait`, style: 'bad' };
+    return { text: `No replication, ${share}: writes time out`, style: 'bad' };
   const obstacles = reached.map((peer) => observation.faults.find((fault) => hinders(fault, leader, peer)));
   const ids = obstacles.flatMap((fault) => fault?.id ?? []);
   if (reached.length - ids.length < quorum) return { text: `${share}: ${ids[0]} may hold up writes`, style: 'warn' };
-  if (hasFailedCheck(leader)) return { text: `${share}: the leader's last check failed`, style: 'warn' };
-  return { text: `${share}: writes work`, style: count === voters.length ? 'dim' : 'warn' };
+  if (stopping === count) return { text: `${share}: writes fail`, style: 'bad' };
+  if (leader.state === 'running' && hasFailedCheck(leader))
+    return { text: `${share}: the leader's last check failed`, style: 'warn' };
+  return { text: `${share}: writes work`, style: count - stopping === voters.length ? 'dim' : 'warn' };
 }
 
 /** With authentication, etcd may refuse to list its members. Those that are down may then have been removed. */
@@ -103,11 +114,11 @@ function alarmText(members: readonly Member[], faults: readonly FaultFacts[]): s
     : null;
 }
 
-/** Returns the members that run and hear this one, and that it hears, with itself. A member that does not run has no company. */
+/** Returns the members that hear this one, and that it hears, with itself. A member that takes no part in Raft has no company. */
 function reachableFrom(one: Member, voters: readonly Member[], faults: readonly FaultFacts[]): readonly Member[] {
-  if (one.state !== 'running') return [];
+  if (!takesPartInRaft(one)) return [];
   return voters.filter(
-    ({ name, state }) => state === 'running' && !isCut(faults, one.name, name) && !isCut(faults, name, one.name),
+    (peer) => takesPartInRaft(peer) && !isCut(faults, one.name, peer.name) && !isCut(faults, peer.name, one.name),
   );
 }
 

@@ -13,6 +13,7 @@ import {
   type Observation,
   type ProcessFacts,
   type RemoteFacts,
+  takesPartInRaft,
 } from '../../supervisor/observe/model.ts';
 import type { Binding } from '../input/bindings.ts';
 import type { DashboardAction } from '../source.ts';
@@ -332,8 +333,8 @@ export function leadersOf({
   clusters = [],
 }: Pick<Observation, 'processes' | 'clusters'>): readonly string[] {
   const leaders = new Map<string | null, { readonly name: string; readonly term: number }>();
-  for (const { name, state, member } of processes.filter(isEtcd)) {
-    if (state !== 'running' || member.role !== 'leader') continue;
+  for (const { name, member } of processes.filter(isEtcd).filter(takesPartInRaft)) {
+    if (member.role !== 'leader') continue;
     const term = member.term ?? 0;
     const known = leaders.get(member.clusterId);
     if (known === undefined || term > known.term) leaders.set(member.clusterId, { name, term });

@@ -97,6 +97,6 @@ const clusterSigns: readonly Sign[] = [
   ['[2] (2) [?]', 'Raft entry of term 2: committed, uncommitted; term unknown'],
   ['! + ▲ × ↑', 'fault, heal, election, end and start of a member'],
   ['█ ▓ ░ ×', 'leads, leads under a fault, under a fault, down'],
-  ['▁ ▅ ×', 'in the row of the load: writes acknowledged, slow, failed'],
+  ['▁ ▅ · ×', 'writes of the load: acknowledged, slow, pending, failed'],
   ['≠f1 ~f2 %f3', 'a link that fault f1 cuts, f2 delays, f3 loses from'],
 ];

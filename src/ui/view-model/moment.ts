@@ -3,13 +3,14 @@
  * a step the last sample does not show it yet. Pure.
  */
 import { withCappedLag } from '../../supervisor/observe/capped-lag.ts';
-import type {
-  MemberFacts,
-  MessageFacts,
-  Observation,
-  ProcessFacts,
-  Role,
-  RunEvent,
+import {
+  type MemberFacts,
+  type MessageFacts,
+  type Observation,
+  type ProcessFacts,
+  type Role,
+  type RunEvent,
+  takesPartInRaft,
 } from '../../supervisor/observe/model.ts';
 
 /** The messages that only one role sends. */
@@ -24,8 +25,8 @@ const senderRoles: Readonly<Record<string, Role>> = {
 export function agreedMoment(observation: Observation): Observation {
   const processes = observation.processes.map((sampled) => {
     const process = withLife(withResume(withPause(sampled, observation), observation.events), observation.events);
-    const { name, member, state } = process;
-    if (member === null || state !== 'running') return process;
+    const { name, member } = process;
+    if (member === null || !takesPartInRaft(process)) return process;
 
     // A live run names the sender by its member id, and a recording by its process.
     const sent = observation.messages.filter(({ from }) => from === member.memberId || from === name);

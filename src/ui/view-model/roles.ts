@@ -1,6 +1,12 @@
 /** Describes the state of a process with a word and a symbol, so that it is readable without colours. Pure. */
 import { isCut } from '../../supervisor/observe/links.ts';
-import { isEtcd, type Observation, type ProcessFacts, type ServiceFacts } from '../../supervisor/observe/model.ts';
+import {
+  isEtcd,
+  type Observation,
+  type ProcessFacts,
+  type ServiceFacts,
+  waitsForClients,
+} from '../../supervisor/observe/model.ts';
 import type { StyleName } from '../theme.ts';
 import { printable } from './line.ts';
 import { outsideLeaders } from './outside-leaders.ts';
@@ -22,7 +28,7 @@ export function roleView(process: ProcessFacts, reach: Reach): RoleView {
     case 'waiting':
       return { badge: '…', text: 'waiting', style: 'dim' };
     case 'stopping':
-      return { badge: '▪', text: 'stopping', style: 'warn' };
+      return { badge: '▪', text: waitsForClients(process) ? 'stopping, has clients' : 'stopping', style: 'warn' };
     case 'stopped': {
       const { exit, remote } = process;
       if (remote !== undefined) return { badge: failedBadge, text: 'no answer', style: 'bad' };

@@ -8,20 +8,21 @@ import { type Line, padTo, span } from './line.ts';
 const noticedMs = 50;
 
 /** The outcomes, the worst last. */
-const outcomes = ['acknowledged', 'slow', 'failed'] as const;
+const outcomes = ['acknowledged', 'slow', 'pending', 'failed'] as const;
 type Outcome = (typeof outcomes)[number];
 
 const cells: Readonly<Record<Outcome, Cell>> = {
   acknowledged: ['▁', 'good'],
   slow: ['▅', 'warn'],
+  pending: ['·', 'warn'],
   failed: ['×', 'bad'],
 };
 
-/** Returns null while nobody can tell: the write is young and has no answer. */
+/** A write without a response may still succeed or fail. Returns null while it is younger than a slow one. */
 function outcomeOf({ atMs, tookMs, isFailed }: WriteFacts, nowMs: number): Outcome | null {
   if (isFailed) return 'failed';
-  if ((tookMs ?? nowMs - atMs) > slowWriteMs) return 'slow';
-  return tookMs === null ? null : 'acknowledged';
+  if (tookMs === null) return nowMs - atMs > slowWriteMs ? 'pending' : null;
+  return tookMs > slowWriteMs ? 'slow' : 'acknowledged';
 }
 
 /** Returns a row with the worst outcome of the writes sent in each slot, or null if there were none in the time that the axis shows. */
@@ -43,7 +44,7 @@ export function writesLine(writes: readonly WriteFacts[], axis: Axis, labelWidth
 }
 
 /**
- * Says what the time without a leader before a new one has cost: how many writes that were under way then were slow, and how many failed.
+ * Says what the time without a leader before a new one has cost: how many writes that were under way then were slow, are pending, or failed.
  * Returns an empty text if there were none.
  */
 export function costText(
@@ -56,6 +57,8 @@ export function costText(
     .filter((write) => write.atMs <= atMs && write.atMs + (write.tookMs ?? nowMs - write.atMs) >= lostMs)
     .map((write) => outcomeOf(write, nowMs));
   const count = (outcome: Outcome) => hit.filter((one) => one === outcome).length;
-  const parts = (['slow', 'failed'] as const).flatMap((one) => (count(one) > 0 ? [`${count(one)} ${one}`] : []));
-  return parts.length === 0 ? '' : `${parts.join(', ')} ${count('slow') + count('failed') === 1 ? 'write' : 'writes'}`;
+  const costly = outcomes.filter((one) => one !== 'acknowledged');
+  const total = costly.reduce((sum, one) => sum + count(one), 0);
+  const parts = costly.flatMap((one) => (count(one) > 0 ? [`${count(one)} ${one}`] : []));
+  return parts.length === 0 ? '' : `${parts.join(', ')} ${total === 1 ? 'write' : 'writes'}`;
 }

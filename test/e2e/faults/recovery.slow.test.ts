@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startCluster } from '../../support/lenient-cluster.ts';
-import { freeClientPort } from '../../support/ports.ts';
+import { freeClientPort, freePorts } from '../../support/ports.ts';
 
 const program = join(import.meta.dirname, '../../../bin/clusterctl');
 
@@ -79,6 +79,25 @@ it('by default, a restart under start does not wait for a watch', async () => {
   await run`${program} start --detach --members 1 --client-port ${port}`;
   const restart = () => run`${program} restart etcd1`;
   expect(await msWithWatch(`http://127.0.0.1:${port}`, restart)).toBeLessThan(requestTimeoutMs - 2_000);
+});
+
+it('by default, a member behind a script stops at once, unless its stop is asked for by name', async () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'recovery-'));
+  const run = execa({ cwd, env: { CLUSTERCTL_RECOVERY: '' } });
+  onTestFinished(() => run({ reject: false })`${program} stop`.then(() => rmSync(cwd, { recursive: true })));
+  const [url = '', peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const flags = `--listen-client-urls ${url} --advertise-client-urls ${url} --listen-peer-urls ${peer}`;
+  writeFileSync(join(cwd, 'member.sh'), `mkdir -p data && etcd --data-dir data ${flags}; true`);
+  writeFileSync(join(cwd, 'Procfile'), 'db: sh member.sh');
+  const msOf = async (...words: readonly string[]) => {
+    await expect.poll(() => post(url, 'kv/range', { key: btoa('key') })).toContain('header');
+    return msWithWatch(url, () => run`${program} ${words}`);
+  };
+  await run`${program} start --detach --set-ports=false`;
+  expect(await msOf('restart', 'db')).toBeLessThan(requestTimeoutMs - 2_000);
+  expect(await msOf('stop', 'db')).toBeGreaterThan(requestTimeoutMs - 1_000);
+  await run`${program} restart db`;
+  expect(await msOf('stop')).toBeLessThan(requestTimeoutMs - 2_000);
 });
 
 it.each([

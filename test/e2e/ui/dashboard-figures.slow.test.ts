@@ -88,7 +88,7 @@ it('names who is paused, and says when no quorum is left', async () => {
   await expectSoon(() => figures(follower, ['ELECTION TIMER', 'COMMIT/S', 'SYNC99']), /^- - -$/);
   await expectSoon(() => figures(follower, ['CPU', 'HEALTH']), /^0% none$/);
   await fault('pause', 'leader');
-  await terminal.shows(/No quorum, 1 of 3 connected: writes wait/, measuredMs);
+  await terminal.shows(/No quorum, 1 of 3 connected: writes time out/, measuredMs);
 });
 
 it('counts starts, and shows no figures of a process that is down', async () => {

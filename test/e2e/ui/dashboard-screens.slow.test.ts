@@ -110,9 +110,9 @@ describe.skipIf(skipped !== null)(`the dashboard in tmux${skipped === null ? '' 
     await expectGoldens(terminal, 'election', recordedLook(terminal));
   });
 
-  it('says that writes wait when there is no quorum', { timeout: 100_000 }, async () => {
+  it('says that writes time out when there is no quorum', { timeout: 100_000 }, async () => {
     const terminal = await openRecorded('no-quorum');
-    await terminal.until('no quorum', (screen) => screen.includes('No quorum, 1 of 3 connected: writes wait'));
+    await terminal.until('no quorum', (screen) => screen.includes('No quorum, 1 of 3 connected: writes time out'));
     await expectGoldens(terminal, 'no-quorum', recordedLook(terminal));
   });
 

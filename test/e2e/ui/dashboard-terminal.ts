@@ -15,11 +15,14 @@ export interface TerminalOptions {
   readonly rows: number;
 }
 
-/** The environment for a dashboard that uses only this folder and the cache. Sockets go into the folder `run` in it. */
-export function environmentIn(cwd: string): Readonly<Record<string, string>> {
+/** The environment for a dashboard that uses only this folder and the cache. Sockets go into the folder `run` in it. An empty `recovery` is the default. */
+export function environmentIn(
+  cwd: string,
+  recovery = process.env['CLUSTERCTL_RECOVERY'] ?? '',
+): Readonly<Record<string, string>> {
   return {
     PATH: process.env['PATH'] ?? '',
-    CLUSTERCTL_RECOVERY: process.env['CLUSTERCTL_RECOVERY'] ?? '',
+    CLUSTERCTL_RECOVERY: recovery,
     HOME: cwd,
     TERM: 'xterm-256color',
     XDG_CACHE_HOME: cacheHome,

@@ -3,27 +3,23 @@
  * `TRUTH_SEED=N` draws another sequence.
  */
 
-import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
-import { askSupervisor } from '../../../src/supervisor/control/client.ts';
-import { connectDashboard } from '../../../src/supervisor/control/dashboard-client.ts';
 import { campaignBehind } from '../../../src/supervisor/observe/campaigns.ts';
 import { isMember, type Observation } from '../../../src/supervisor/observe/model.ts';
 import { parseZapLine, type ZapLine } from '../../../src/supervisor/observe/zap.ts';
 import { RecentPast } from '../../../src/ui/past.ts';
-import { isWhole } from '../../../src/ui/tour/cluster-view.ts';
 import { abilityOf } from '../../../src/ui/view-model/ability.ts';
 import { headerLine } from '../../../src/ui/view-model/chrome.ts';
 import { agreedMoment } from '../../../src/ui/view-model/moment.ts';
 import { stepsOf } from '../../../src/ui/view-model/steps.ts';
 import { TestClient } from '../../support/client.ts';
-import { faultOf } from '../../support/fault-words.ts';
 import { freePorts } from '../../support/ports.ts';
 import { until } from '../../support/until.ts';
 import { detachedCluster } from './detached-cluster.ts';
+import { heal, inject, joinRun, type Run } from './joined-run.ts';
 
 const seed = Number(process.env['TRUTH_SEED'] ?? 1);
 /** Each begins one episode, and one of `sequels` follows it. */
@@ -39,13 +35,6 @@ const sampleIntervalMs = 50;
 const putTimeoutMs = 500;
 /** Log lines, events and messages have their times from different clocks. */
 const skewMs = 20;
-
-interface Run {
-  /** What a joined dashboard draws. */
-  observation(): Observation;
-  /** Resolves to whether the command has succeeded, once the observation is newer than that. */
-  fault(command: string): Promise<boolean>;
-}
 
 type Logs = ReadonlyMap<string, readonly ZapLine[]>;
 
@@ -80,33 +69,6 @@ it(`says only what is true under the faults of seed ${seed}`, { timeout: 180_000
   for (const { atMs } of stepsOf(observation)) expectTrueHeader(agreedMoment(past.observationAt(atMs)), logs);
   await changeMembership(run);
 });
-
-async function joinRun(controlFolder: string): Promise<Run> {
-  const address = join(controlFolder, readdirSync(controlFolder).find((name) => name.endsWith('.sock')) ?? '');
-  const connection = await connectDashboard(address);
-  if (!connection.ok) throw new Error(connection.error);
-  const { observation, close } = connection.value;
-  onTestFinished(close);
-  return {
-    observation,
-    async fault(command) {
-      const reply = await askSupervisor(address, { command: 'fault', fault: faultOf(command) }, 0);
-      const doneMs = Date.now();
-      await until(() => observation().atMs > doneMs);
-      return reply?.ok === true;
-    },
-  };
-}
-
-/** Retries, because a busy machine can cause an election at any time. */
-async function inject(run: Run, command: string): Promise<void> {
-  await until(() => run.fault(command), { what: command, everyMs: 100 });
-}
-
-async function heal(run: Run): Promise<void> {
-  await inject(run, 'heal --all');
-  await until(() => isWhole(run.observation()));
-}
 
 /** Adds a learner that never starts, and removes the followers with etcdctl, of which the supervisor is not told. */
 async function changeMembership(run: Run): Promise<void> {
@@ -165,7 +127,7 @@ async function expectTrueAbility(run: Run): Promise<void> {
       () => true,
       () => false,
     );
-    return before === statement() && (works ? /writes work$/ : /writes (?:wait|fail)$/).test(before);
+    return before === statement() && (works ? /writes work$/ : /writes (?:time out|fail)$/).test(before);
   };
   const active = () => run.observation().faults.map(({ command }) => command);
   await until(agrees, { what: () => `a put agrees with "${statement()}" under ${active().join('; ')}`, everyMs: 50 });

@@ -10,10 +10,10 @@ import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
 const bin = fileURLToPath(new URL('../../../bin/clusterctl', import.meta.url));
 
-export async function detachedCluster(members: number) {
+export async function detachedCluster(members: number, recovery?: string) {
   const cwd = mkdtempSync(join(tmpdir(), 'ctl-detached-'));
   mkdirSync(join(cwd, 'run'), { mode: 0o700 });
-  const env = environmentIn(cwd);
+  const env = environmentIn(cwd, recovery);
   const port = await freeClientPort(members);
   const clusterctl = (...args: readonly string[]) => execa(bin, args, { cwd, env, extendEnv: false, reject: false });
   onTestFinished(async () => {

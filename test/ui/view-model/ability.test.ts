@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import type { FaultFacts, Observation } from '../../../src/supervisor/observe/model.ts';
+import type { FaultFacts, MemberFacts, Observation } from '../../../src/supervisor/observe/model.ts';
 import { abilityOf } from '../../../src/ui/view-model/ability.ts';
+import { headerLine } from '../../../src/ui/view-model/chrome.ts';
 import { cutLinks } from '../../support/fault-links.ts';
 import { calm, facts, leaderCutOff, leaderKilled, links, member, nothingRuns } from '../observations.ts';
 
@@ -33,20 +34,43 @@ it('says that writes work, and how many members take part', () => {
   expect(output(leaderCutOff)).toBe('2 of 3 connected: writes work');
 });
 
-it('says that writes wait without a quorum, even if a member still believes that it leads', () => {
-  const paused = (index: number) => facts(index, { state: 'paused' });
-  expect(output({ ...calm, processes: [leader, paused(1), paused(2)] })).toBe(
-    'No quorum, 1 of 3 connected: writes wait',
-  );
-  const apart = withCut('etcd1>etcd2', 'etcd2>etcd3', 'etcd3>etcd1');
-  expect(output(apart)).toBe('No quorum, 1 of 3 connected: writes wait');
+it('counts a stopping member for the quorum, but not as connected', () => {
+  const stopping = (changes: Partial<MemberFacts>): Observation => ({
+    ...calm,
+    processes: calm.processes.map((one) =>
+      one.member?.role === 'leader' ? { ...one, state: 'stopping', member: { ...one.member, ...changes } } : one,
+    ),
+  });
+  const leading = stopping({
+    healthMs: null,
+    clientError: 'connection refused',
+    unhealthyTerm: calm.processes[0]?.member?.term ?? 0,
+  });
+  expect(output(leading)).toBe('2 of 3 connected, 1 stopping: writes work');
+  expect(
+    headerLine('', leading, 'overview', 160)
+      .map(({ text }) => text)
+      .join(''),
+  ).toContain('★ etcd');
+  expect(output(stopping({ role: null }))).toBe('No leader, 2 of 3 connected: writes may fail');
 });
 
-it('says that writes wait while a quorum has no leader', () => {
+it('says that writes time out without a quorum, even if a member still believes that it leads', () => {
+  const paused = (index: number) => facts(index, { state: 'paused' });
+  expect(output({ ...calm, processes: [leader, paused(1), paused(2)] })).toBe(
+    'No quorum, 1 of 3 connected: writes time out',
+  );
+  const apart = withCut('etcd1>etcd2', 'etcd2>etcd3', 'etcd3>etcd1');
+  expect(output(apart)).toBe('No quorum, 1 of 3 connected: writes time out');
+});
+
+it('says that writes may fail while a quorum has no leader', () => {
   const lone = (index: number) => facts(index, { member: member(index, { leader: '0' }) });
-  expect(output({ ...calm, processes: [lone(0), lone(1), lone(2)] })).toBe('No leader, 3 of 3 connected: writes wait');
+  expect(output({ ...calm, processes: [lone(0), lone(1), lone(2)] })).toBe(
+    'No leader, 3 of 3 connected: writes may fail',
+  );
   // The leader is heard, but hears nobody.
-  expect(output(withCut('etcd2>etcd1', 'etcd3>etcd1'))).toBe('No leader, 2 of 3 connected: writes wait');
+  expect(output(withCut('etcd2>etcd1', 'etcd3>etcd1'))).toBe('No leader, 2 of 3 connected: writes may fail');
 });
 
 it('does not count learners', () => {

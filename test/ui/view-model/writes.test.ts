@@ -42,10 +42,10 @@ describe('the load on the timeline', () => {
     expect(rows(written(40_000, 40_050, { tookMs: slowWriteMs }))[3]).toMatch(/▁/);
   });
 
-  it('shows a write that waits as slow once it is, and before that not at all', () => {
+  it('shows a write without a response as pending, but not while it is young', () => {
     const waiting = (agoMs: number) => rows([{ atMs: leaderKilled.atMs - agoMs, tookMs: null, isFailed: false }])[3];
-    expect(waiting(slowWriteMs + 1)).toMatch(/▅ *$/);
-    expect(waiting(slowWriteMs)).not.toMatch(/load|▁|▅/);
+    expect(waiting(slowWriteMs + 1)).toMatch(/· *$/);
+    expect(waiting(slowWriteMs)).not.toMatch(/load|▁|·/);
   });
 
   it('has no row without writes, and takes that of the last event where there is no other', () => {
@@ -70,6 +70,11 @@ describe('the load on the timeline', () => {
 });
 
 describe('the title of the timeline', () => {
+  it('does not call a write slow that may still fail', () => {
+    const title = timelineTitle(leaderKilled, written(45_000, 45_050, { tookMs: null }), '1m00s', 100);
+    expect(title).toContain('with 1 pending write');
+  });
+
   it('says what the last change of leaders has cost', () => {
     const title = (width: number) => timelineTitle(leaderKilled, election, '1m00s', width);
     expect(title(100)).toBe('last change took 58ms with 1 slow, 1 failed writes · 1m00s');
