@@ -130,8 +130,8 @@ function replicates(leader: Member, peer: Member, faults: readonly FaultFacts[])
 /** Whether the fault acts on one of the two members or on their link. */
 function hinders({ type, targets, links }: FaultFacts, leader: Member, peer: Member): boolean {
   const ends = [leader.name, peer.name];
-  // The members themselves report whether an alarm is still active.
-  if (links.length === 0) return type !== 'alarm' && targets.some((name) => ends.includes(name));
+  // The members themselves report whether an alarm is still active, and whether they have stopped.
+  if (links.length === 0) return type !== 'alarm' && type !== 'stop' && targets.some((name) => ends.includes(name));
   const isHarmless = ({ delayMs }: FaultLink) => type === 'delay' && delayMs <= harmlessDelayMs;
   return links.some((link) => ends.includes(link.from) && ends.includes(link.to) && !isHarmless(link));
 }

@@ -46,7 +46,9 @@ it('counts a stopping member for the quorum, but not as connected', () => {
     clientError: 'connection refused',
     unhealthyTerm: calm.processes[0]?.member?.term ?? 0,
   });
-  expect(output(leading)).toBe('2 of 3 connected, 1 stopping: writes work');
+  const stop = { ...fault, type: 'stop', targets: [leader.name] };
+  for (const faults of [[], [stop]])
+    expect(output({ ...leading, faults })).toBe('2 of 3 connected, 1 stopping: writes work');
   expect(
     headerLine('', leading, 'overview', 160)
       .map(({ text }) => text)
