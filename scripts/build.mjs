@@ -11,7 +11,7 @@
 // - THIRD-PARTY-LICENSES.txt has the licences of all bundled packages.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { chmod, copyFile, mkdir, mkdtemp, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, cp, mkdir, mkdtemp, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,6 +33,10 @@ const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'
 if (elsewhere === undefined) await rm(dist, { recursive: true, force: true });
 for (const folder of ['shims', 'path-first']) await mkdir(join(dist, folder), { recursive: true });
 
+const privateServers = 'src/run/private-servers';
+const serverKinds = (await readdir(join(root, privateServers))).filter((name) =>
+  existsSync(join(root, privateServers, name, 'server.ts')),
+);
 // Most of clusterctl's code is needed in few runs: the parsers of some files, the checkers of histories, what runs other programs, and the
 // dashboard with React. This code goes into files of its own, which are loaded late.
 const late = {
@@ -55,7 +59,7 @@ const late = {
   pprof: 'src/server/pprof/pages.ts',
   'string-width': 'string-width',
   mcp: 'src/cli/mcp/server.ts',
-  survey: 'src/run/private-servers/survey.ts',
+  ...Object.fromEntries(serverKinds.map((kind) => [`private-${kind}`, `${privateServers}/${kind}/server.ts`])),
   init: 'src/cli/init/set-up.ts',
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };
@@ -221,6 +225,7 @@ for (const folder of ['proxy/tap', 'disk'].map((name) => join(root, 'src', 'faul
   const sources = (await readdir(folder)).filter((file) => /\.[ch]$/.test(file));
   for (const source of sources) await copyFile(join(folder, source), join(dist, source));
 }
+await cp(join(root, privateServers, 'preload'), join(dist, 'preload'), { recursive: true });
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 await writeLaunchers(dist, programs);
 // Each program writes down what V8 compiles while the program does its usual work. For member and host, the usual work is a cluster of three, from its start to

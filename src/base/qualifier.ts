@@ -102,8 +102,14 @@ const table = {
   'undeclared-server': {
     level: 'blocker',
     isHarmful: true,
-    meaning: 'a search has seen a call to a server on this machine that is neither in the run nor declared',
-    remedy: 'declare it as a [service](services.md), or list its address in `explore.except` or `explore.notData`',
+    meaning: 'the test has called [a server outside it](private-servers.md#the-rule), of which it gets no private one',
+    remedy: 'run the server from the Procfile, or give the consent that the message prints',
+  },
+  'no-private-server': {
+    level: 'blocker',
+    isHarmful: true,
+    meaning: 'a store that the test names or calls [cannot be replaced](private-servers.md#refusals)',
+    remedy: 'follow the message',
   },
   'trials-change-data': {
     level: 'blocker',
@@ -122,8 +128,8 @@ const table = {
     level: 'blocker',
     isHarmful: true,
     meaning:
-      "a process of the test calls a server of `clusterctl start`, or has the address of such a copy of a fault's target ([isolation](isolation.md#addresses))",
-    remedy: 'take the port from `$CLUSTERCTL_PORT_NAME`, or declare the server as a service',
+      "the test calls a server of `clusterctl start`, has the address of such a copy of a fault's target ([isolation](isolation.md#addresses)), or has missed its private server without the tap",
+    remedy: 'take the address from a variable such as `$CLUSTERCTL_PORT_NAME`, or declare the server as a service',
   },
 
   'missing-member': {
@@ -371,6 +377,27 @@ const table = {
     level: 'hint',
     meaning: 'what a phase of a search cannot see or fail',
     remedy: 'cover it with an `expect` or a scenario, if it matters',
+  },
+  'shared-broker': {
+    level: 'hint',
+    meaning: "a worker of the test can take development's jobs from a shared broker, and run them on a copied database",
+    remedy: 'remove `shareData` from the broker, or set it for the database too',
+  },
+  'unread-settings': {
+    level: 'hint',
+    meaning:
+      "no known login may read some of development's settings, so [its private server](private-servers.md#the-copy) lacks them",
+    remedy: 'give its service the `user` and `password` of a login that may',
+  },
+  'empty-server': {
+    level: 'hint',
+    meaning: 'a test has failed before its first fault, and its private Redis has started without keys',
+    remedy: 'write the keys with a task, `setup`, or `--prepare` of a search',
+  },
+  'closed-port': {
+    level: 'hint',
+    meaning: 'a test has failed before its first fault, and a store that its variables name was down',
+    remedy: 'start the store first, or give the entry that runs it the setting `port`',
   },
   caveat: {
     level: 'hint',

@@ -5,6 +5,8 @@ import { messageOf } from './thrown.ts';
 export interface ShellPlace {
   readonly cwd: string;
   readonly env: Readonly<NodeJS.ProcessEnv>;
+  /** The launcher of the tap, with its first arguments. It keeps the shell in its process group. */
+  readonly launcher?: readonly string[] | undefined;
 }
 
 export interface ShellOptions extends ShellPlace {
@@ -28,8 +30,9 @@ export interface Shell {
 
 /** Throws if the command or the options cannot be passed to a process at all. */
 export function runShell(command: string, options: ShellOptions): Shell {
-  const { cwd, env, stdio = 'ignore', args = [], stopsAtFailure = false, signal } = options;
-  const child = spawn('/bin/sh', [stopsAtFailure ? '-ec' : '-c', command, ...args], {
+  const { cwd, env, stdio = 'ignore', args = [], stopsAtFailure = false, signal, launcher } = options;
+  const [file = '/bin/sh', ...before] = launcher === undefined ? [] : [...launcher, '/bin/sh', '/bin/sh'];
+  const child = spawn(file, [...before, stopsAtFailure ? '-ec' : '-c', command, ...args], {
     cwd,
     env,
     stdio,

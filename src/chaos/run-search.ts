@@ -17,7 +17,7 @@ import { comparisonLines } from './result/write-comparison.ts';
 import { Deadline } from './search/deadline.ts';
 import { type EngineListener, SearchEngine } from './search/engine.ts';
 import type { Ran } from './search/lab.ts';
-import { breaksGuarantee, learn, protectData, refuseUndeclared, runInTurn } from './search/learn.ts';
+import { breaksGuarantee, learn, protectData, runInTurn } from './search/learn.ts';
 import type { Phase } from './search/phase.ts';
 import { ProcessLab, unwrittenFlags } from './search/process-lab.ts';
 import { gapsOf, reachBlockers, reachOf, sharedServers, unusedServices } from './search/reach.ts';
@@ -87,7 +87,6 @@ async function runEngine(search: Search): Promise<Exploration> {
     const obstacle = await kind.obstacle?.(search);
     if (obstacle) return stopped(obstacle);
   }
-  refuseUndeclared(search.topology, search.lab);
   if (search.lab.endedByWarning !== null) return stopped(search.lab.endedByWarning);
   const volatile = groupsOf(search.topology.participants.filter(isVolatile));
   const spared = [...protectData(baseline, search.topology, search.lab, search.note), ...volatile];
@@ -174,7 +173,6 @@ function listenerOf(
     },
     learned(topology) {
       lab.subject = { ...lab.subject, awaitEtcd: awaitedEtcdOf(first, topology) };
-      refuseUndeclared(topology, lab);
       if (lab.slots.jobs !== 1) runInTurn(sharedServers(topology, scenario.explore), lab, note);
     },
     weakened(consistency) {

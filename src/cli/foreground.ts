@@ -8,6 +8,9 @@ import { launch } from '../base/launch/handover.ts';
 import { ignoring } from '../base/launch/ignoring.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { defaultGraceMs } from '../run/options.ts';
+import { findOnPath } from '../supervisor/etcd/binary.ts';
+import { trySignal } from '../supervisor/process/alive.ts';
+import { commandOf } from '../supervisor/process/launcher.ts';
 import { GroupStop, ignoredStopEvents } from '../supervisor/process/stop-group.ts';
 import { complain } from './complain.ts';
 import { signalCode } from './exit-codes.ts';
@@ -24,14 +27,26 @@ export interface ForegroundCommand {
   kill(signal: NodeJS.Signals, waitMs?: number): void;
 }
 
-/** Starts the command in the process group of this process, so that the terminal sends its signals to both. `cwd` is its folder. */
+/** Starts the command in the process group of this process, so that the terminal sends its signals to both. `cwd` is its folder, and `launcher` that of the tap. */
 export function runInForeground(
   program: string,
   args: readonly string[],
   env: EnvironmentVariables,
   cwd = process.cwd(),
+  [launcher, ...launcherArgs]: readonly string[] = [],
 ): ForegroundCommand {
-  const child = execa(...ignoring(launch().ignoredSignals, program, args), {
+  // A program that is missing gets our own message.
+  const path =
+    launcher === undefined
+      ? null
+      : program.includes('/')
+        ? resolve(cwd, program)
+        : findOnPath(program, env['PATH'] ?? '');
+  const isTapped = launcher !== undefined && path !== null && existsSync(path);
+  const [file, words] = isTapped
+    ? [launcher, [...launcherArgs, program.includes('/') ? program : path, program, ...args]]
+    : [program, args];
+  const child = execa(...ignoring(launch().ignoredSignals, file, words), {
     stdio: 'inherit',
     env,
     cwd,
@@ -41,6 +56,7 @@ export function runInForeground(
     cleanup: false,
     forceKillAfterDelay: false,
   });
+  const pid = isTapped && child.pid !== undefined ? commandOf(child.pid) : child.pid;
   let stop: GroupStop | null = null;
   const ended = child.then(async ({ exitCode, signal, code, cause }) => {
     await stop?.done;
@@ -52,10 +68,11 @@ export function runInForeground(
   const kill = (signal: NodeJS.Signals, waitMs = defaultGraceMs) => {
     if (stop?.signal(signal)) return;
     const isRunning = child.exitCode === null && child.signalCode === null;
-    if (signal === 'SIGTERM' && isRunning && child.pid !== undefined) stop = stopTree(child.pid, waitMs);
-    else child.kill(signal);
+    if (!isRunning || pid === undefined) return;
+    if (signal === 'SIGTERM') stop = stopTree(pid, waitMs);
+    else trySignal(pid, signal);
   };
-  return { ended, pid: child.pid, kill };
+  return { ended, pid, kill };
 }
 
 /** Never sends SIGKILL. */

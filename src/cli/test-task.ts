@@ -24,7 +24,7 @@ import { StartProgress } from './start-progress.ts';
 import { hasTerminal } from './terminal-use.ts';
 import type { TestWarnings } from './test-warnings.ts';
 
-type StartCommand = (env: EnvironmentVariables) => ForegroundCommand;
+type StartCommand = (env: EnvironmentVariables, launcher: readonly string[] | undefined) => ForegroundCommand;
 
 interface TaskFlags {
   readonly keep: boolean;
@@ -127,12 +127,15 @@ export class TestTask implements RunTask {
     const { supervisor, ending } = run;
     const tag = supervisor.newTag();
     const outer = process.env[tagVariable] ?? '';
-    const child = this.#start({
-      ...run.commandEnvironment(process.env),
-      ...runVariables(supervisor.processes, this.#run.stateDir),
-      ...madeCertificatesEnv(supervisor.processes.map(({ spec }) => spec)),
-      [tagVariable]: outer === '' ? tag : `${outer}/${tag}`,
-    });
+    const child = this.#start(
+      {
+        ...run.commandEnvironment(process.env, 'test'),
+        ...runVariables(supervisor.processes, this.#run.stateDir),
+        ...madeCertificatesEnv(supervisor.processes.map(({ spec }) => spec)),
+        [tagVariable]: outer === '' ? tag : `${outer}/${tag}`,
+      },
+      run.commandLauncher,
+    );
     this.#command = child;
     const end = () => {
       complain('the run is stopping, so the command is terminated');

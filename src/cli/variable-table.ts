@@ -59,7 +59,10 @@ export const variableSections: readonly HelpSection[] = [
       ['CLUSTERCTL_ETCD_VERSION', 'The default of --etcd-version'],
       ['CLUSTERCTL_RECOVERY', 'The default of --recovery, also for a member that runs alone: etcd or fast'],
       ['CLUSTERCTL_SHARE_DATA', '1 lets tests change the servers and data outside their run, as in a CI job'],
-      ['CLUSTERCTL_TAP', 'Whether the tap redirects connections: auto (default), on or off'],
+      [
+        'CLUSTERCTL_TAP',
+        'Whether the tap redirects connections: auto (default), on, processes (but not the commands of a test) or off',
+      ],
       ['CLUSTERCTL_TOKEN', 'The token for --control-tcp'],
       ['CLUSTERCTL_TRUST', 'Other users whose project files are trusted, separated by commas, or *'],
       ['CLUSTERCTL_NODE', 'The Node executable that runs the bundled programs'],

@@ -52,6 +52,8 @@ export interface WantedCluster {
   readonly links: boolean;
   readonly disks: boolean;
   readonly fsync: boolean;
+  /** The process whose servers are the test's own. */
+  readonly callerPid: number;
 }
 
 /** The answer of the host. If there can be no cluster, the host also says why on standard error, and ends. */

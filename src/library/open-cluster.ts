@@ -32,7 +32,11 @@ const knownOptions: Record<keyof ClusterOptions, true> = {
 };
 
 /** Resolves when the cluster is ready. Rejects with a TypeError for invalid options, or with a ClusterError. */
-export async function openCluster(options: ClusterOptions, show: ShowQualifier): Promise<RunningCluster> {
+export async function openCluster(
+  options: ClusterOptions,
+  show: ShowQualifier,
+  callerPid = process.pid,
+): Promise<RunningCluster> {
   const policy = {
     failOnWarnings: isOn(options.failOnWarnings, 'failOnWarnings'),
     acceptWarnings: acceptedCodes(options.acceptWarnings ?? []),
@@ -40,7 +44,7 @@ export async function openCluster(options: ClusterOptions, show: ShowQualifier):
   requireKnown('startCluster()', options, knownOptions);
   const warnings = new Warnings(policy, show);
   try {
-    const supervisor = await startWith(options);
+    const supervisor = await startWith(options, callerPid);
     warnings.add(supervisor.ready.qualifiers);
     return new RunningCluster(supervisor, warnings);
   } catch (error) {
@@ -49,7 +53,7 @@ export async function openCluster(options: ClusterOptions, show: ShowQualifier):
   }
 }
 
-function startWith(options: ClusterOptions): Promise<SupervisorProcess> {
+function startWith(options: ClusterOptions, callerPid: number): Promise<SupervisorProcess> {
   const { etcd: wanted } = options;
   const programs = typeof wanted === 'string' || wanted === undefined ? [] : etcdPrograms(wanted);
   const {
@@ -93,6 +97,7 @@ function startWith(options: ClusterOptions): Promise<SupervisorProcess> {
     links: options.links ?? false,
     disks: options.disks ?? false,
     fsync: isOn(options.fsync, 'fsync'),
+    callerPid,
   };
   const readyWithinMs = milliseconds(readyWithin, 'readyWithin');
   const host = hasProcesses ? 'host' : 'member-host';

@@ -5,6 +5,7 @@ import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { commandCaller } from '../supervisor/participant.ts';
 import { seenBy } from './own-addresses.ts';
+import { callerVariable } from './private-servers/preloads.ts';
 import type { Run } from './run.ts';
 import { relayedServiceVariables } from './services.ts';
 import { besideRunEnv } from './variables.ts';
@@ -28,6 +29,6 @@ export async function relayedCommand(
   const launcher = relay.tap && [...relay.tap, caller, '/bin/sh', '/bin/sh', '-ec', command];
   return {
     command: launcher === null ? command : `exec ${launcher.map(shellWord).join(' ')}`,
-    env: { ...addresses, ...services },
+    env: { ...addresses, ...services, ...(env[callerVariable] !== undefined && { [callerVariable]: caller }) },
   };
 }

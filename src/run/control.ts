@@ -40,13 +40,13 @@ import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { terminalsOf } from '../supervisor/process/terminals.ts';
 import type { ServiceMonitor } from '../supervisor/services/monitor.ts';
-import type { Move } from '../supervisor/services/moved-addresses.ts';
 import { createIfMissing } from '../supervisor/small-files.ts';
 import { ControlSocket, type RunPlace } from './control-socket.ts';
 import { runEnvironment } from './environment.ts';
 import type { FolderWatch } from './folder-watch.ts';
 import { needsProcess } from './in-process.ts';
 import type { ControlOptions, RunOptions } from './options.ts';
+import type { Leading } from './private-servers/leading.ts';
 import type { WatchedRun } from './ready.ts';
 import type { Report } from './report.ts';
 import { holdingsOf } from './sharing/holdings.ts';
@@ -60,7 +60,7 @@ export interface ControlledRun extends WatchedRun {
   readonly folders: Pick<FolderWatch, 'move' | 'formerStateFolder' | 'currentPath' | 'warning'>;
   readonly options: RunOptions;
   readonly services: ServiceMonitor;
-  readonly moves: readonly Move[];
+  readonly leading: Pick<Leading, 'moves' | 'socketMoves'>;
   undeclared(): Promise<readonly UndeclaredAddress[]>;
   readonly observer: Observer;
   readonly faults: FaultController;
@@ -296,7 +296,11 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
 }
 
 /** Returns the environment of the run with today's paths, so that `exec` does not enter another checkout at the old path. */
-async function currentEnvironment({ options, folders, moves }: ControlledRun): Promise<RunEnvironment> {
+async function currentEnvironment({
+  options,
+  folders,
+  leading: { moves, socketMoves },
+}: ControlledRun): Promise<RunEnvironment> {
   const environment = await runEnvironment(options);
   const { cwd, procfile, config, envFiles, envFlags, stateDir } = environment;
   const current = (path: string): string => folders.currentPath(path);
@@ -309,6 +313,7 @@ async function currentEnvironment({ options, folders, moves }: ControlledRun): P
     ...(envFlags && { envFlags: { ...envFlags, files: envFlags.files?.map((list) => list.map(current)) ?? null } }),
     stateDir: current(stateDir),
     ...(moves.length > 0 && { moves }),
+    ...(socketMoves.length > 0 && { socketMoves }),
   };
 }
 

@@ -1,31 +1,53 @@
-/** Opens the relay of a run, chooses how connections get into it, and tells the user which way that is. */
+/** Opens the relay and the tap of a run, chooses how connections get into them, and tells the user which way that is. */
 
 import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Feature } from '../base/system/platform.ts';
 import { Relay } from '../faults/links/relay.ts';
+import type { TapOptions } from '../faults/proxy/tap/tap.ts';
 import type { ProxyThread } from '../faults/proxy/thread.ts';
+import { unrelayedCaller } from '../supervisor/participant.ts';
 import { type CProgram, openCProgram } from './c-program.ts';
 import { droppedPackets, linkFaults, missedWithoutTap } from './features.ts';
 import { programsFolder } from './programs.ts';
 import type { Report } from './report.ts';
 
 export interface OpenRelay {
-  readonly relay: Relay;
+  /** Null unless the relay is wanted. */
+  readonly relay: Relay | null;
+  readonly tap: OpenTap | null;
   readonly features: readonly Feature[];
   close(): void;
 }
 
-const tapVariable = 'CLUSTERCTL_TAP';
+export interface OpenTap {
+  /** The launcher of a process, and its arguments before the name. */
+  readonly launcher: readonly string[];
+  /** The launcher of a command whose connections the relay does not carry, with all its arguments. Null if commands stay off the tap. */
+  readonly commandLauncher: readonly string[] | null;
+  readonly redirectsSockets: boolean;
+}
 
-export async function openRelay(proxy: ProxyThread, report: Report): Promise<Result<OpenRelay, string>> {
+const tapVariable = 'CLUSTERCTL_TAP';
+const tapChoices = ['auto', 'on', 'processes', 'off'];
+
+/** A run that only guards says nothing, because the manual says what a test without the tap does not see. */
+export async function openRelay(
+  proxy: ProxyThread,
+  options: TapOptions,
+  report: Report,
+): Promise<Result<OpenRelay, string>> {
   const problem = tapChoiceProblem();
   if (problem !== null) return err(problem);
   const choice = tapChoice();
-  const programs = await Promise.all([
+  const { relays, guards } = options;
+  // The thread starts while the programs are tested.
+  const hasThread = choice !== 'off' && process.platform === 'linux';
+  const [socket, ...programs] = await Promise.all([
+    hasThread ? proxy.ask('openTap', options) : err('there is no tap'),
     openTapProgram('tap'),
     openTapProgram('tap-retry.so'),
-    openCProgram(programsFolder, 'tap-drop'),
+    relays ? openCProgram(programsFolder, 'tap-drop') : err('there is no relay'),
   ]);
   const [launcher, library, dropper] = programs;
   const close = () => {
@@ -37,26 +59,32 @@ export async function openRelay(proxy: ProxyThread, report: Report): Promise<Res
   };
   if (!launcher.ok && choice === 'on')
     return fail(`${tapVariable} is on, but the tap cannot be used: ${launcher.error}`);
+  if (launcher.ok && !socket.ok) return fail(`cannot open the tap: ${socket.error}`);
+  const words = [...(guards ? ['--guards'] : []), socket.ok ? socket.value : '', library.ok ? library.value.path : ''];
+  const tap = launcher.ok
+    ? {
+        launcher: [launcher.value.path, ...words],
+        commandLauncher:
+          choice === 'processes' ? null : [launcher.value.path, '--same-session', ...words, unrelayedCaller],
+        redirectsSockets: launcher.value.output === 'borrows',
+      }
+    : null;
+  if (!relays) return ok({ relay: null, tap, features: [], close });
+
   const firewall = dropper.ok ? await proxy.ask('openFirewall', dropper.value.path) : dropper;
-  const whyNoDrop = firewall.ok ? null : firewall.error;
-  const features = [linkFaults(launcher), droppedPackets(firewall)];
   if (!launcher.ok) {
     const text = `links: no tap (${launcher.error}): ${missedWithoutTap}`;
     report(choice === 'off' ? text : qualifier('no-tap', text));
-    return ok({ relay: new Relay(proxy, null, whyNoDrop), features, close });
-  }
-  const socket = await proxy.ask('openTap');
-  if (!socket.ok) return fail(`cannot open the tap: ${socket.error}`);
-  report('links: the tap sends TCP connections between the processes through the relay');
-  if (!library.ok)
+  } else report('links: the tap sends TCP connections between the processes through the relay');
+  if (launcher.ok && !library.ok)
     report(qualifier('interrupted-connect', `links: signals can interrupt connect() under the tap: ${library.error}`));
-  const tap = [launcher.value.path, socket.value, library.ok ? library.value.path : ''];
-  return ok({ relay: new Relay(proxy, tap, whyNoDrop), features, close });
+  const relay = new Relay(proxy, tap?.launcher ?? null, firewall.ok ? null : firewall.error);
+  return ok({ relay, tap, features: [linkFaults(launcher), droppedPackets(firewall)], close });
 }
 
 export function tapChoiceProblem(): string | null {
   const choice = tapChoice();
-  return ['auto', 'on', 'off'].includes(choice) ? null : `${tapVariable} must be auto, on or off, not ${choice}`;
+  return tapChoices.includes(choice) ? null : `${tapVariable} must be auto, on, processes or off, not ${choice}`;
 }
 
 export async function openTapProgram(name: 'tap' | 'tap-retry.so'): Promise<Result<CProgram, string>> {

@@ -108,6 +108,12 @@ export interface RunOptions {
   readonly discardsData?: boolean;
   /** The absolute paths that a test may change although they were there before it, from `explore.notData`. */
   readonly notData?: readonly string[];
+  /** The addresses of this machine that a test may call unless they get a private server, from `explore.except` and `explore.notData`. */
+  readonly toleratedAddresses?: readonly string[];
+  /** Those of them whose private servers are no services, from `explore.except`. */
+  readonly unfaultedAddresses?: readonly string[];
+  /** The process that calls the library. Its servers are the test's own. */
+  readonly callerPid?: number;
 }
 
 /** How to reach a remote cluster, and what may be done to the cluster. Credentials default to etcdctl's variables. */

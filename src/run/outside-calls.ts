@@ -44,7 +44,10 @@ export async function openCalls(processes: readonly SupervisedProcess[]): Promis
   }));
 }
 
-function namesByPid(processes: readonly SupervisedProcess[], table: EnvironmentTable): ReadonlyMap<number, string> {
+export function namesByPid(
+  processes: readonly SupervisedProcess[],
+  table: EnvironmentTable,
+): ReadonlyMap<number, string> {
   return new Map(
     processes.flatMap(({ spec, group, isDown }) =>
       isDown ? [] : (group?.findParts(table) ?? []).map((pid) => [pid, spec.name] as const),

@@ -32,6 +32,7 @@ import type { Etcds } from './etcds.ts';
 import { asObject } from './in-process.ts';
 import { plannedParticipant } from './inventory.ts';
 import { isolatedData } from './isolated.ts';
+import type { OpenTap } from './open-relay.ts';
 import type { RunOptions } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
@@ -74,6 +75,8 @@ export interface RunResources {
   readonly tracers: DiskTracers;
   /** Null if processes reach each other directly. */
   readonly relay: Relay | null;
+  /** Null unless the processes run under the tap: for the relay, or for the guard of a test. */
+  readonly tap: OpenTap | null;
   /** Null unless the cluster runs elsewhere. */
   readonly remote: RemoteCluster | null;
   readonly services: ServiceMonitor;
@@ -93,11 +96,9 @@ export async function prepare(
   const specs = keepPorts(before, planned.specs);
   const starting = specs.filter((spec) => !before.some((running) => running.name === spec.name));
   const { stateFolder, privateServers } = resources;
-  const provided = before.length === 0 ? ok(undefined) : await privateServers.provide(plan);
+  const provided = await privateServers.provide(plan);
   if (!provided.ok) return provided;
-  const withoutTap = resources.relay?.tap == null ? privateServers.refusalWithoutTap() : null;
-  if (withoutTap !== null) return err(withoutTap);
-  const services = privateServers.services(plan.services);
+  const services = privateServers.services(true);
   const stateDir = stateFolder.path;
   if (before.length > 0 && stateFolder.isIncomplete) stateFolder.restore();
   const clusters = await clustersFor(options, specs, starting, resources);
@@ -160,7 +161,7 @@ export async function prepare(
     const ofEntry = rest.endpoint === null ? templates : processSettings(spec, plan.config, options).own.env;
     const unset = unsetVariables(spec.command, Object.fromEntries(own.filter(([name]) => name in ofEntry)), env);
     const filled = { ...rest, env: { ...env, ...filledIn(templates, env) } };
-    const led = privateServers.lead(filled, spec.name === planned.application?.name);
+    const led = await privateServers.lead(filled, spec.name === planned.application?.name);
     return { spec, process: await withRelayedServices(led, services, resources.relay), unset };
   };
   const isTestOfEtcd = options.isIsolated && all.some(({ endpoint }) => endpoint !== null);
@@ -176,11 +177,21 @@ export async function prepare(
       process: { ...one.process, env: { ...one.process.env, [endpointsVariable]: inherited } },
     });
   };
-  await Promise.all([
-    resources.services.watch(services),
-    resources.relay?.setServices(services, privateServers.redirects),
-  ]);
+  await publishServices(resources);
   return admitted(await Promise.all(prepared.map(withOwnCluster)), starting, plan, resources.sharing);
+}
+
+/** Tells the monitor and the relay the current services. The relay must also know the private servers that nobody has used yet. */
+export async function publishServices({ services, relay, privateServers }: RunResources): Promise<void> {
+  await Promise.all([
+    services.watch(privateServers.services(true)),
+    relay?.setServices(privateServers.services(false)),
+  ]);
+}
+
+/** Returns the launcher of a command beside the processes, such as a step. Undefined if it has no store to be kept from, or no tap. */
+export function commandLauncherOf({ tap, privateServers }: RunResources): readonly string[] | undefined {
+  return (privateServers.guardsCommands && tap?.commandLauncher) || undefined;
 }
 
 /** Resolves to the processes with the variables of a test, or to everything that the test must not share. */
@@ -219,12 +230,14 @@ function withRunOptions(spec: ProcessSpec, { fsync = true, inProcess }: RunOptio
   return synced.ok && inProcess !== undefined ? asObject(synced.value, inProcess, process.cwd()) : synced;
 }
 
-/** Adds the tap's launcher, if there is a tap. Bundled members and members on the fabric do not need the launcher. */
-function underTap(process: ProcessSpec, { relay, fabric }: RunResources): ProcessSpec {
-  const { name, adminSocket } = process;
-  const tap = relay?.tap ?? null;
-  if (tap === null || adminSocket !== null || fabric.supports(name).ok) return process;
-  return { ...process, launcher: [...tap, name] };
+/** Adds the tap's launcher, if there is a tap. Bundled members and members on the fabric do not need it, nor does any etcd without a relay. */
+function underTap(process: ProcessSpec, resources: RunResources): ProcessSpec {
+  const { name, adminSocket, endpoint } = process;
+  const { tap, relay, fabric } = resources;
+  if (tap === null || adminSocket !== null || fabric.supports(name).ok || (relay === null && endpoint !== null))
+    return process;
+  const checkLauncher = commandLauncherOf(resources);
+  return { ...process, launcher: [...tap.launcher, name], ...(checkLauncher && { checkLauncher }) };
 }
 
 /** Loads or creates the generated clusters, claims their ports, and sets up the fabric and the certificates. */

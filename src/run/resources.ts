@@ -38,21 +38,6 @@ const closeTimeoutMs = 1_000;
 
 export async function openResources(plan: RunPlan, report: Report): Promise<Result<OpenResources, string>> {
   const privateServers = new PrivateServers(report);
-  let opened: Result<OpenResources, string> | null = null;
-  try {
-    const provided = await privateServers.provide(plan);
-    opened = provided.ok ? await openOthers(plan, privateServers, report) : provided;
-    return opened;
-  } finally {
-    if (opened?.ok !== true) await privateServers.close();
-  }
-}
-
-async function openOthers(
-  plan: RunPlan,
-  privateServers: PrivateServers,
-  report: Report,
-): Promise<Result<OpenResources, string>> {
   const { options, planned } = plan;
   const needsEtcd = planned.specs.some((spec) => programOf(spec.command) === 'etcd');
   const opened = Etcds.open(plan, needsEtcd || options.etcd !== null);
@@ -64,13 +49,21 @@ async function openOthers(
     return remote;
   }
   const proxy = new ProxyThread(join(programsFolder, 'link-proxy.js'), report);
-  const links = await relayOf(plan, etcds, privateServers, proxy, report);
+  const [links] = await Promise.all([relayOf(plan, etcds, proxy, report), privateServers.begin(plan)]);
   if (!links.ok) {
     etcds.close();
     await remote.value?.close();
     await proxy.close();
     return links;
   }
+  const { relay = null, tap = null } = links.value ?? {};
+  const coverage = {
+    processes: tap !== null,
+    commands: tap?.commandLauncher != null,
+    sockets: tap?.redirectsSockets === true,
+  };
+  privateServers.setLinks(coverage, relay);
+  proxy.judgeCall = (caller, target) => privateServers.judgeCall(caller, target);
   // In a run for a program, a member may be changed to the bundled etcd later.
   const admin = etcds.haveBundled || options.isIsolated ? adminFolder(report) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, proxy);
@@ -91,7 +84,8 @@ async function openOthers(
     fabric,
     tracers,
     features: [...(links.value?.features ?? []), ...features],
-    relay: links.value?.relay ?? null,
+    relay,
+    tap,
     remote: remote.value,
     ports,
     services,
@@ -123,18 +117,13 @@ async function remoteOf(
 async function relayOf(
   plan: RunPlan,
   etcds: Etcds,
-  { guardsAddresses }: PrivateServers,
   proxy: ProxyThread,
   report: Report,
 ): Promise<Result<OpenRelay | null, string>> {
   const { links, plannedFaults } = plan.options;
-  const hasFaults = links || plannedFaults.some((command) => usesRelay(command, plannedParticipants(plan, etcds)));
-  if (!hasFaults && !guardsAddresses) return ok(null);
-  const opened = await (await import('./open-relay.ts')).openRelay(proxy, hasFaults ? report : () => {});
-  if (hasFaults || !opened.ok || opened.value.relay.tap !== null) return opened;
-  // Without the tap, the variables alone lead to the private servers.
-  opened.value.close();
-  return ok(null);
+  const relays = links || plannedFaults.some((command) => usesRelay(command, plannedParticipants(plan, etcds)));
+  const guards = PrivateServers.guards(plan);
+  return relays || guards ? (await import('./open-relay.ts')).openRelay(proxy, { relays, guards }, report) : ok(null);
 }
 
 /** Creates the folder for admin sockets. If creating fails, says why and returns null: the members run without admin sockets. */

@@ -32,7 +32,6 @@ import { observedCaller, type Participant, remoteParticipant } from '../supervis
 import type { Exit, Signal } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
-import type { Move } from '../supervisor/services/moved-addresses.ts';
 import { serviceParticipant } from '../supervisor/services/service.ts';
 import { type OutsideCall, undeclaredAddresses } from '../supervisor/services/undeclared.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
@@ -49,8 +48,9 @@ import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
 import { openCalls, openOutsideCalls, servedCalls } from './outside-calls.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
+import type { Leading } from './private-servers/leading.ts';
 import { settingsEnv } from './process-settings.ts';
-import type { Prepared } from './process-specs.ts';
+import { commandLauncherOf, type Prepared, publishServices } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
 import { explainRemovals } from './removed-members.ts';
@@ -203,6 +203,15 @@ export class Run {
       privateServers: resources.privateServers,
       calls: async () => [...(await this.#tappedCalls()), ...(await openCalls(this.supervisor.processes))],
     });
+    resources.privateServers.attach({
+      processes: () => this.supervisor.processes,
+      participants: () => this.participants,
+      copyText: (caller, port) => this.calls.copyText(caller, port),
+      publishServices: () => publishServices(resources),
+      ownFolder: (folder) => this.supervisor.ownFolders([folder]),
+    });
+    if (resources.privateServers.needsWatch)
+      this.listen((name, block) => resources.privateServers.readOutput(name, block), this.ending);
     resources.services.onChanged = () => this.#servicesChanged();
     this.supervisor.servicesChanged(resources.services.facts);
     this.observer.watch(() => this.supervisor.processes);
@@ -292,13 +301,22 @@ export class Run {
       calls,
       this.participants,
       processes.map(({ spec }) => spec),
-      this.moves,
     );
   }
 
   /** The addresses of development that the test has replaced. */
-  get moves(): readonly Move[] {
-    return this.#resources.privateServers.moves;
+  get leading(): Pick<Leading, 'moves' | 'socketMoves'> {
+    return this.#resources.privateServers.leading;
+  }
+
+  /** Whether a client of the test waits for its private server or for a copy of a database. */
+  get awaitsCopy(): boolean {
+    return this.#resources.privateServers.isAwaited;
+  }
+
+  /** The launcher of a command beside the processes. Undefined unless the tap must keep it from an outside store. */
+  get commandLauncher(): readonly string[] | undefined {
+    return commandLauncherOf(this.#resources);
   }
 
   /** Call this when a test has failed. If no fault came before, says how its servers differ from those of development. */
@@ -480,17 +498,17 @@ export class Run {
   }
 
   /** Returns `env`, changed so that etcdctl, clusterctl and the clients of private servers reach this run, which is a test. */
-  commandEnvironment(env: EnvironmentVariables): EnvironmentVariables {
+  commandEnvironment(env: EnvironmentVariables, role: 'test' | 'step' = 'step'): EnvironmentVariables {
     const specs = this.supervisor.processes.map(({ spec }) => spec);
     const { sharing, privateServers } = this.#resources;
-    return commandEnv({ ...env, ...privateServers.variablesFor(env) }, specs, this.#plan, sharing);
+    return commandEnv({ ...env, ...privateServers.variablesFor(env, role) }, specs, this.#plan, sharing);
   }
 
   /** Returns the variables that do the same for the programs that a user of the library starts. */
   callerEnvironment(): Readonly<Record<string, string>> {
     const specs = this.supervisor.processes.map(({ spec }) => spec);
     const { sharing, privateServers } = this.#resources;
-    return { ...privateServers.variablesFor(process.env), ...callerEnv(specs, this.#plan, sharing) };
+    return { ...privateServers.variablesFor(process.env, 'library'), ...callerEnv(specs, this.#plan, sharing) };
   }
 
   /** Calls `listener` whenever a process exits. The process's state is then still `running`, unless the process was being stopped. */

@@ -8,7 +8,6 @@ import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Relay } from '../faults/links/relay.ts';
 import { relayHost } from '../faults/proxy/link-policy.ts';
-import type { Config } from '../supervisor/config/settings.ts';
 import { effective } from '../supervisor/env-file/merge.ts';
 import { type EnvRules, laterWins } from '../supervisor/env-file/rules.ts';
 import { filledIn } from '../supervisor/env-file/template.ts';
@@ -22,16 +21,26 @@ import {
   type Service,
   unsetServiceMessages,
 } from '../supervisor/services/service.ts';
-import type { RunOptions } from './options.ts';
-import type { Planned } from './planned-specs.ts';
+import { faultedServices } from './private-servers/implicit-services.ts';
 import { processSettings, settingsEnv } from './process-settings.ts';
 import { configFile, withEnvRules } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
 import type { Refusal, Report } from './report.ts';
+import type { PlannedRun } from './tests-application.ts';
 
-/** Returns the services with their addresses. A run without a Procfile has none. Contacts nothing. */
+/** Returns the declared services with their addresses, and the private servers that the faults of a test name. Contacts nothing. */
 export function planServices(
-  { options, planned, config }: { readonly options: RunOptions; readonly planned: Planned; readonly config: Config },
+  plan: PlannedRun,
+  environment: EnvironmentVariables,
+  report: Report,
+): Result<readonly Service[], Refusal> {
+  const declared = declaredServices(plan, environment, report);
+  return declared.ok ? ok([...declared.value, ...faultedServices(plan, declared.value)]) : declared;
+}
+
+/** A run without a Procfile has none. */
+function declaredServices(
+  { options, planned, config }: PlannedRun,
   environment: EnvironmentVariables,
   report: Report,
 ): Result<readonly Service[], Refusal> {

@@ -27,7 +27,7 @@ export interface Participant {
   /** It is a member that all processes reach directly, although the run has a relay: see `cluster.realAddresses`. */
   readonly hasRealAddresses?: true;
   readonly etcd?: EtcdTraits;
-  /** It is a server outside the run, declared under `services`. */
+  /** It is a server outside the run: one that is declared under `services`, or a private one that a test has called. */
   readonly isService?: true;
   /** It is a service in whose place the test has a server of its own. */
   readonly isPrivate?: true;
@@ -92,6 +92,9 @@ interface EtcdAddress {
 export const commandCaller = 'action-command';
 /** Its name while its requests are only observed. No fault can name it. */
 export const observedCaller = 'the action';
+
+/** The name under the tap of the command of `test`, and of steps and checks. The relay does not carry their connections. */
+export const unrelayedCaller = 'a command of the test';
 
 export const commandParticipant: Participant = { name: commandCaller, entry: commandCaller, addresses: [] };
 

@@ -64,6 +64,8 @@ export interface System {
   connections(pids: readonly number[]): readonly Connection[];
   /** Like `connections`, but includes those whose handshake is unanswered. Resolves to null if the listing fails. */
   connectionsAndAttempts(pids: readonly number[]): Promise<readonly Connection[] | null>;
+  /** Returns the real paths at which these processes have bound unix sockets. On macOS this blocks while `lsof` runs. */
+  unixPaths(pids: readonly number[]): ReadonlySet<string>;
   /** Returns those of the processes that have a UDP socket with a port. */
   udpUsers(pids: readonly number[]): readonly number[];
 

@@ -22,7 +22,7 @@ import {
   readStatus,
   writableFilesOf,
 } from './proc.ts';
-import { listeningAmong, parseHost, tcpListeners, tcpSockets, udpSockets } from './proc-net.ts';
+import { listeningAmong, parseHost, tcpListeners, tcpSockets, udpSockets, unixPathsOf } from './proc-net.ts';
 
 /** Each call reads the kernel's present state, so one object serves every poll. */
 const table: ProcessTable & EnvironmentTable = {
@@ -56,6 +56,7 @@ export const linux: System = {
   writableFiles: (pids) => pids.flatMap(writableFilesOf),
   killTree,
   searchScript,
+  unixPaths: unixPathsOf,
   lock,
   // Where there is no such namespace, nothing can be claimed.
   claimPort: (port) => claimName(`clusterctl-port-${port}`).catch(() => async () => {}),

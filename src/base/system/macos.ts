@@ -2,10 +2,11 @@
 
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { constants } from 'node:fs';
+import { constants, realpathSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { isatty } from 'node:tty';
 import { errnoCode } from '../go/errno.ts';
+import { tryOr } from '../try-or.ts';
 import type {
   Connection,
   EnvironmentTable,
@@ -73,6 +74,7 @@ export const macos: System = {
   portHolder,
   connections,
   connectionsAndAttempts,
+  unixPaths,
   udpUsers,
   // Opening /dev/fd/N would only duplicate the descriptor, and ignore the flags.
   terminalPath: (descriptor) => (isatty(descriptor) && outputOf('/usr/bin/tty', [], descriptor).trim()) || null,
@@ -197,6 +199,12 @@ function writableFiles(pids: readonly number[]): string[] {
   if (pids.length === 0) return [];
   const listed = outputOf(lsof, ['-nPw', '-p', pids.join(), '-Fan']);
   return [...listed.matchAll(/^a[uw]\nn(\/.*)$/gm)].map(([, path = '']) => decodeLsofName(path));
+}
+
+function unixPaths(pids: readonly number[]): Set<string> {
+  const listed = pids.length === 0 ? '' : outputOf(lsof, ['-nPw', '-a', '-p', pids.join(), '-U', '-Fn']);
+  const paths = [...listed.matchAll(/^n(\/.*?)(?: type=.*)?$/gm)].map(([, name = '']) => decodeLsofName(name));
+  return new Set(paths.map((path) => tryOr(() => realpathSync.native(path), path)));
 }
 
 function udpUsers(pids: readonly number[]): number[] {

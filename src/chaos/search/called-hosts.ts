@@ -2,7 +2,14 @@
 import { lookup } from 'node:dns/promises';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import type { RunPlan } from '../../run/plan.ts';
-import { allowedHosts, elsewhere, type OtherHost, testHostsRemedy } from '../../run/private-servers/other-hosts.ts';
+import {
+  type AllowedHost,
+  allowedHosts,
+  elsewhere,
+  isAllowed,
+  type OtherHost,
+  testHostsRemedy,
+} from '../../run/private-servers/other-hosts.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { hostOf } from './reach.ts';
 
@@ -25,12 +32,17 @@ export async function otherHostQualifiers(
 /** Resolves to the other machines that a run has called. Connections show only IP addresses, so the `allowed` hosts are resolved. */
 export async function calledHosts(
   { undeclared = [] }: ReportedTopology,
-  allowed: readonly string[],
+  allowed: readonly AllowedHost[],
 ): Promise<readonly OtherHost[]> {
-  const called = await elsewhere(
-    undeclared.map(({ address, callers }) => ({ host: hostOf(address), source: `called by ${callers.join(', ')}` })),
+  const called = undeclared.map(({ address, callers }) => ({
+    host: hostOf(address),
+    port: Number(address.replace(/.*:/, '')),
+    source: `called by ${callers.join(', ')}`,
+  }));
+  if ((await elsewhere(called)).length === 0) return [];
+  const resolved = allowed.map(async (one) =>
+    (await lookup(one.host, { all: true }).catch(() => [])).map(({ address }) => ({ ...one, host: address })),
   );
-  if (called.length === 0) return [];
-  const resolved = await Promise.all(allowed.map((host) => lookup(host, { all: true }).catch(() => [])));
-  return called.filter(({ host }) => !resolved.flat().some(({ address }) => address === host));
+  const addresses = (await Promise.all(resolved)).flat();
+  return elsewhere(called.filter((call) => !isAllowed(call, addresses)));
 }

@@ -16,7 +16,7 @@ import { sharedContainerData } from './containers.ts';
 import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
 import { lacksEvidence, type Ran, recovered } from './lab.ts';
 import type { ProcessLab } from './process-lab.ts';
-import { sharedServers, unallowedServers } from './reach.ts';
+import { sharedServers } from './reach.ts';
 import { triesOnlyCalls } from './selection.ts';
 import type { Subject } from './subject.ts';
 import { idleRunMs, judgesInTheEnd } from './timing.ts';
@@ -134,18 +134,6 @@ function changeQualifiers(
     `  To test on this data, set shareData: true for its entry in clusterctl.yaml, or ${ciRemedy}.`,
   ];
   return [qualifier('trials-change-data', lines.join('\n'))];
-}
-
-/** Ends the search if it has seen a call to a server on this machine, and the user has allowed no use of that server. */
-export function refuseUndeclared(topology: ReportedTopology, lab: ProcessLab): void {
-  const servers = sharesAllData() ? [] : unallowedServers(topology, lab.subject.scenario.explore);
-  if (servers.length === 0) return;
-  const lines = [
-    `trials would use the undeclared ${servers.length === 1 ? 'server' : 'servers'} ${listed(servers, 'and')}, whose data may be that of development`,
-    '  Declare each under services in clusterctl.yaml, or run it from the Procfile.',
-    `  To use it without faults, list its address in explore.except, or ${ciRemedy}.`,
-  ];
-  lab.qualify(qualifier('undeclared-server', lines.join('\n')));
 }
 
 /** Returns the groups that a kill at a call must spare. Any caller may open a data file just for the action. */

@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import { text as readAll } from 'node:stream/consumers';
 import { invariant } from '../../base/assert.ts';
 import { pipeHandover } from '../../base/files/pipe-handover.ts';
@@ -293,18 +293,21 @@ export class ProcessLab implements Lab {
     // cleaning up.
     const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...flags, '--', file]), {
       env: { ...process.env, ...handover.env, ...dumps.env },
-      stdio: ['pipe', 'pipe', 'pipe', ...dumps.descriptors],
+      stdio: ['pipe', 'pipe', 'pipe', ...dumps.descriptors, ...(dumps.learn ? (['pipe'] as const) : [])],
       detached: true,
     });
     invariant(child.stdout !== null && child.stderr !== null, 'a trial has pipes');
     handover.send(child);
     const stop = () => child.kill('SIGTERM');
     interrupted.addEventListener('abort', stop);
-    const [output, errors] = await Promise.all([
+    const used = dumps.learn && child.stdio.at(-1);
+    const [output, errors, learned] = await Promise.all([
       readAll(child.stdout),
       relayQualifiers(child.stderr, take),
+      used instanceof Readable ? readAll(used) : '',
       once(child, 'close'),
     ]).finally(() => interrupted.removeEventListener('abort', stop));
+    if (!interrupted.aborted) await dumps.learn?.(learned);
     const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this program printed the output
     if (result !== undefined || interrupted.aborted) return result ?? null;
     throw new Error(

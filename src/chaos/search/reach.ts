@@ -64,12 +64,6 @@ export function missedServers(topology: ReportedTopology, explore: ExplorePlan):
     .filter(isLocal);
 }
 
-/** Returns the missed servers that are not private, and that `notData` does not list either. */
-export function unallowedServers(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
-  const shared = sharedServers(topology, explore);
-  return missedServers(topology, explore).filter((address) => shared.includes(address));
-}
-
 /** Returns the declared services that were not seen to be called, and are not left out. */
 function uncalledServices({ participants, calls }: ReportedTopology, { except }: ExplorePlan): readonly string[] {
   const services = participants.flatMap(({ name, isService }) => (isService ? name : []));
@@ -98,9 +92,7 @@ export function sharedServers(
     ...participants.flatMap(({ name, isService, isPrivate }) =>
       isService && !isPrivate && !notData.includes(name) ? name : [],
     ),
-    ...undeclared.flatMap(({ address, isPrivate }) =>
-      isLocal(address) && !isPrivate && !includesAddress(notData, address) ? address : [],
-    ),
+    ...undeclared.flatMap(({ address }) => (isLocal(address) && !includesAddress(notData, address) ? address : [])),
   ];
 }
 

@@ -131,7 +131,12 @@ export async function exec(
   const ownFolder = settings.cwd === null ? undefined : resolve(configFolder(wanted), settings.cwd);
   const cwd = ofEntry === null ? here : ownFolder;
   const { runInForeground } = await import('../foreground.ts');
-  const child = runInForeground(file, rest, { ...env, ...movedVariables(env, moves, services), ...ofTest }, cwd);
+  const child = runInForeground(
+    file,
+    rest,
+    { ...env, ...movedVariables(env, moves, services, ofRun?.socketMoves), ...ofTest },
+    cwd,
+  );
   passSignalsOn(child);
   const code = await child.ended;
   etcd.value.close();

@@ -75,7 +75,13 @@ async function test({ words, flags, typed, settings }: Invocation<typeof ownFlag
   const [file, rest] = args.length === 0 ? ['/bin/sh', ['-c', program]] : [program, args];
   const run = await isolatedRun(options);
   const onBegun = removeOnSignal(run);
-  const task = new TestTask((env) => runInForeground(file, rest, env), run, flags, warnings, onBegun);
+  const task = new TestTask(
+    (env, launcher) => runInForeground(file, rest, env, process.cwd(), launcher),
+    run,
+    flags,
+    warnings,
+    onBegun,
+  );
   try {
     const screenFor = async () => ok(noScreen());
     const code = await runHere({

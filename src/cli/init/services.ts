@@ -1,8 +1,14 @@
 /** Finds the local servers that a project uses but does not run. Only names and ports are returned. Pure. */
 
 import * as z from 'zod';
-import { isLocalhost, parseConnectionString } from '../../supervisor/services/connection-string.ts';
-import { dependencyVariable } from '../../supervisor/services/protocols.ts';
+import { isLocalhost, parseConnectionString, schemeOf } from '../../supervisor/services/connection-string.ts';
+import {
+  type Protocol,
+  protocolOfScheme,
+  protocolsOfVariable,
+  storeOfProgram,
+  stores,
+} from '../../supervisor/services/protocols.ts';
 import { maybe, readForeignFile, text } from './foreign-file.ts';
 import { EntryNames, type StackProcess } from './stack.ts';
 
@@ -21,21 +27,12 @@ export interface PublishedPorts {
   readonly notes: readonly string[];
 }
 
-/** Common servers: the scheme of their URLs, their default port, and what a command that starts them contains. */
-const servers = [
-  { name: 'db', scheme: /^(?:postg|p(?:g)?sql)/, port: 5432, command: /(?:^|[\s/])(?:postgres -|postgres$|pg_ctl )/ },
-  { name: 'db', scheme: /^(?:mysql|mariadb|trilogy)/, port: 3306, command: /\b(?:mysqld|mariadbd)/ },
-  { name: 'mongo', scheme: /^mongodb/, port: 27017, command: /\bmongod\b/ },
-  { name: 'cache', scheme: /^(?:redis|valkey)/, port: 6379, command: /\b(?:redis|valkey)-server\b/ },
-  { name: 'broker', scheme: /^amqp/, port: 5672, command: /\brabbitmq-server\b/ },
-  { name: 'nats', scheme: /^nats/, port: 4222, command: /\bnats-server\b/ },
-];
-
-type Server = (typeof servers)[number];
+/** The stores whose services have a usual name. */
+const servers = stores.filter(({ role }) => role !== undefined);
 
 interface LocalAddress {
   readonly port: number;
-  readonly server: Server | undefined;
+  readonly server: Protocol | undefined;
 }
 
 /**
@@ -48,16 +45,17 @@ export function localServices(
   processes: readonly StackProcess[],
   configuredUrls: readonly string[] = [],
 ): readonly LocalService[] {
-  const isRun = (server?: Server) => processes.some(({ command }) => server?.command.test(command));
+  const isRun = (server: Protocol) =>
+    processes.some(({ command }) => storeOfProgram(command)?.programs === server.programs);
   const found = new Map([...published].map(([port, name]) => [port, { name, variables: [] as string[] }]));
   for (const variable of Object.keys(env)) {
     const address = addressIn(variable, env);
     if (address === null) continue;
     const { port, server } = address;
-    const isDependency = server === undefined ? dependencyVariable.test(variable.toUpperCase()) : !isRun(server);
+    const isDependency = server === undefined ? protocolsOfVariable(variable).length > 0 : !isRun(server);
     if (!isDependency && !published.has(port)) continue;
     const name =
-      server?.name ??
+      server?.role ??
       variable
         .replace(/_?(?:UR[LI]|PORT|ENDPOINT)$/i, '')
         .replace(/_+$/, '')
@@ -68,7 +66,7 @@ export function localServices(
   }
   // The application uses the server that its variable names, and not Compose's server of that kind.
   for (const [port, name] of published) {
-    const kind = servers.find((server) => server.port === port || server.scheme.test(name));
+    const kind = servers.find((server) => server.port === port || isNamedAfter(name, server));
     const [otherPort, other] =
       [...found].find(
         ([at, { variables }]) => !published.has(at) && variables.some((one) => isAbout(one, env, name, kind)),
@@ -80,8 +78,8 @@ export function localServices(
   for (const url of configuredUrls) {
     const { port, server } = localAddress(url) ?? {};
     if (port === undefined || server === undefined || found.has(port) || isRun(server)) continue;
-    const isOverridden = Object.values(env).some((value) => value.includes('://') && server.scheme.test(value));
-    if (!isOverridden) found.set(port, { name: server.name, variables: [] });
+    const isOverridden = Object.values(env).some((value) => serverOfUrl(value) === server);
+    if (!isOverridden) found.set(port, { name: server.role ?? server.schemes[0], variables: [] });
   }
   const names = new EntryNames();
   for (const { name } of processes) names.take(name);
@@ -93,11 +91,20 @@ export function localServices(
 }
 
 /** Whether the variable names a server like the Compose service `name`: by its URL, or else by a word of its own name. */
-function isAbout(variable: string, env: Variables, name: string, kind: Server | undefined): boolean {
+function isAbout(variable: string, env: Variables, name: string, kind: Protocol | undefined): boolean {
   const server = addressIn(variable, env)?.server;
   if (server !== undefined && kind !== undefined) return server === kind;
   const words = variable.toLowerCase().split('_');
-  return words.some((word) => word === name || word === kind?.name || kind?.scheme.test(word));
+  return words.some((word) => word === name || word === kind?.role || (kind && isNamedAfter(word, kind)));
+}
+
+function isNamedAfter(name: string, { schemes }: Protocol): boolean {
+  return schemes.some((scheme) => name.startsWith(scheme));
+}
+
+function serverOfUrl(value: string): Protocol | undefined {
+  const protocol = protocolOfScheme(schemeOf(value) ?? '');
+  return servers.find((server) => server === protocol);
 }
 
 /** Accepts a connection string, or a port such as DB_PORT, unless DB_HOST names another machine. */
@@ -114,7 +121,7 @@ function localAddress(value: string, defaultHost?: string): LocalAddress | null 
   const parsed = parseConnectionString(value, defaultHost);
   const [address] = parsed.ok ? parsed.value.addresses : [];
   if (address === undefined || !isLocalhost(address.host)) return null;
-  const server = servers.find(({ scheme }) => scheme.test(value)) ?? servers.find(({ port }) => port === address.port);
+  const server = serverOfUrl(value) ?? servers.find(({ port }) => port === address.port);
   return { port: address.port, server };
 }
 

@@ -68,7 +68,7 @@ export class Session {
     switch (command) {
       case 'start':
         if (this.#started !== null) throw new TypeError('this session has a cluster already: start another session');
-        this.#started = await openCluster(fields, this.#show);
+        this.#started = await openCluster(fields, this.#show, process.ppid);
         return null;
       case 'fault':
         return this.#fault(fields.fault);

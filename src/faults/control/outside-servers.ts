@@ -114,7 +114,7 @@ async function responds(
   if (ready.type !== 'http' && ready.type !== 'exec')
     return !paused && address !== null && (await connectionError(address, forwarderMs)) === null;
   const env = { ...spec.env, ...spec.readyEnv };
-  const context = { timeoutMs: ready.timeoutMs, signal, run: shellRunner({ cwd, env }) };
+  const context = { timeoutMs: ready.timeoutMs, signal, run: shellRunner({ cwd, env, launcher: spec.checkLauncher }) };
   return (await attempt(ready, { ...context, variable: (name) => env[name] })).type === 'passed';
 }
 

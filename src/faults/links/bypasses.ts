@@ -2,6 +2,7 @@
 import { plainText } from '../../base/plain-text.ts';
 import { unixPathsOf } from '../../base/system/proc-net.ts';
 import { system } from '../../base/system/system.ts';
+import { storeOfSocket } from '../../supervisor/services/protocols.ts';
 import type { Service } from '../../supervisor/services/service.ts';
 import type { ProcessHandle } from '../model/processes.ts';
 import type { LauncherFacts } from '../proxy/tap/launchers.ts';
@@ -16,15 +17,6 @@ export interface Bypass {
 }
 
 type Process = Pick<ProcessHandle, 'name' | 'pids' | 'containers'>;
-
-/** The names under which common databases create their sockets. */
-const databaseSockets = {
-  postgres: /\/\.s\.PGSQL\.\d+$/,
-  mysql: /\/(?:mysql|maria)[^/]*\.sock$/,
-  redis: /\/(?:redis|valkey)[^/]*\.sock$/,
-  mongodb: /\/mongodb[^/]*\.sock$/,
-  memcached: /\/memcached[^/]*\.sock$/,
-} as const;
 
 /** Sees only the connections that are open now. `adviceFor` says how to reach a server through the relay. */
 export async function tcpBypasses(
@@ -58,8 +50,7 @@ export function unixBypasses(
   return used.flatMap(({ caller, path }) => {
     const owner = bound.find(({ paths }) => paths.has(path));
     const service = owner === undefined ? services.find((declared) => isSocketOf(declared)({ path })) : undefined;
-    const server =
-      owner?.name ?? service?.name ?? Object.entries(databaseSockets).find(([, name]) => name.test(path))?.[0];
+    const server = owner?.name ?? service?.name ?? storeOfSocket(path)?.schemes[0];
     if (server === undefined || server === caller) return [];
     const advice = service
       ? tcpAdvice(service)

@@ -14,7 +14,7 @@ import type { ProcessHandle } from '../model/processes.ts';
 import { callsOn } from '../model/read-only-calls.ts';
 import type { Outcome } from '../model/tools.ts';
 import { drops } from '../proxy/link-policy.ts';
-import type { Call, Redirect } from '../proxy/proxy.ts';
+import type { Call } from '../proxy/proxy.ts';
 import type { ProxyThread } from '../proxy/thread.ts';
 import { type Bypass, tcpBypasses, unixBypasses } from './bypasses.ts';
 import { directLinks } from './direct-connections.ts';
@@ -103,17 +103,20 @@ export class Relay {
     return !answer.ok || answer.value;
   }
 
-  /** Replaces the declared services, and the redirects of the tap. Open connections stay as they are. */
-  async setServices(services: readonly Service[], redirects: readonly Redirect[] = []): Promise<void> {
+  /** Replaces the services. Open connections stay as they are. */
+  async setServices(services: readonly Service[]): Promise<void> {
     this.#services = services;
     const local = services.map(async ({ name, addresses }) => ({
       name,
       addresses: (await Promise.all(addresses.map(localAddressesOf))).flat(),
     }));
-    const resolved = redirects.map(async ({ from, to }) =>
-      (await localAddressesOf(from)).map((ip) => ({ from: ip, to })),
-    );
-    await this.#proxy.ask('setServices', await Promise.all(local), (await Promise.all(resolved)).flat());
+    await this.#proxy.ask('setServices', await Promise.all(local));
+  }
+
+  /** Resolves to the port from which a connection has come, which the relay may have passed on from `port`. Null if unknown. */
+  async originOf(port: number): Promise<number | null> {
+    const origin = await this.#proxy.ask('originOf', port);
+    return origin.ok ? (origin.value ?? port) : null;
   }
 
   /** Makes connections to these addresses of containers links to the process, also while the process is down. */

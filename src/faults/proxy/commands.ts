@@ -9,7 +9,9 @@ import type { EtcdUse } from '../model/etcd-use.ts';
 import type { Link, LinkObservation, LinkRule } from '../model/link-backend.ts';
 import type { Call, LinkProxy } from './proxy.ts';
 import type { FabricMember } from './socks.ts';
+import type { CallJudge } from './tap/call-judge.ts';
 import type { LauncherFacts } from './tap/launchers.ts';
+import type { TapOptions } from './tap/tap.ts';
 
 export interface ProxyCommands {
   /** Replaces the rules of all links, and resolves when the rules apply to new connections as well. */
@@ -37,12 +39,13 @@ export interface ProxyCommands {
   addMembers(members: readonly FabricMember[]): Promise<{ readonly port: number; readonly password: string }>;
   portFor(call: Call, address: Address): Promise<number>;
   setRunning(name: string, isRunning: boolean): Promise<void>;
-  setServices(services: LinkProxy['services'], redirects: LinkProxy['redirects']): Promise<void>;
+  setServices(services: LinkProxy['services']): Promise<void>;
   /** Replaces the addresses at which the containers of a process are reached. */
   publish(name: string, addresses: readonly Address[]): void;
   outsideCalls(): readonly OutsideCall[];
   /** Resolves to the name of the socket that launchers connect to. */
-  openTap(): Promise<string>;
+  openTap(options: TapOptions): Promise<string>;
+  originOf(port: number): number | null;
   launchers(): readonly LauncherFacts[];
   /** Lets the relay drop packets. `program` is the path of the compiled `tap-drop.c`. */
   openFirewall(program: string): void;
@@ -52,6 +55,7 @@ export interface ProxyCommands {
 export interface SupervisorCommands {
   connectionMissed(caller: string): void;
   warn(message: string): void;
+  judgeCall: CallJudge;
   /** The call is held until the promise resolves. */
   callHit(ruleId: number, caller: string): Promise<void>;
   callRuleSpent(ruleId: number): Promise<void>;

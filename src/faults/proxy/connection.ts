@@ -109,6 +109,10 @@ export class Connection {
     return this.#options.etcdReader;
   }
 
+  get callerSocket(): Socket {
+    return this.#sockets[0];
+  }
+
   get serverSocket(): Socket {
     return this.#sockets[1];
   }

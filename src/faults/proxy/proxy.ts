@@ -11,7 +11,7 @@ import type { Random } from '../../base/ports.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { tcpSockets } from '../../base/system/proc-net.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
-import type { Address, Participant } from '../../supervisor/participant.ts';
+import type { Participant } from '../../supervisor/participant.ts';
 import { type CallHooks, CallInterceptor } from '../calls/interceptor.ts';
 import type { WriteRecording } from '../calls/recording.ts';
 import type { EtcdUse } from '../model/etcd-use.ts';
@@ -68,12 +68,6 @@ export interface Dropping {
   onFailed(message: string): void;
 }
 
-/** The tap leads connections to `from` elsewhere, or refuses them if `to` is null. */
-export interface Redirect {
-  readonly from: Address;
-  readonly to: Address | null;
-}
-
 export class LinkProxy {
   readonly #random: Random;
   readonly #onCall: (call: CallFacts) => void;
@@ -103,7 +97,6 @@ export class LinkProxy {
   newStalePrimary: ((call: Call, onChange: () => void) => StalePrimary) | null = null;
   /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
   services: readonly Pick<Participant, 'name' | 'addresses'>[] = [];
-  redirects: readonly Redirect[] = [];
   /**
    * The processes that have containers, with the addresses of the containers. The last process to publish comes first.
    */
@@ -174,6 +167,14 @@ export class LinkProxy {
 
   dropsPackets(call: Call): boolean {
     return this.dropping !== null && isDropping(this.rulesOf(call));
+  }
+
+  /** Returns the caller's port of the connection that the relay has passed on from this port, or null if there is none. */
+  originOf(port: number): number | null {
+    for (const { connections } of this.#routes.values())
+      for (const { serverSocket, callerSocket } of connections)
+        if (serverSocket.localPort === port) return callerSocket.remotePort ?? 0;
+    return null;
   }
 
   /** Whether the caller has ever tried to connect to the server. */

@@ -9,6 +9,7 @@ import { observedCaller } from '../../supervisor/participant.ts';
 import type { Trigger } from '../model/tools.ts';
 import { type Answer, Channel } from './channel.ts';
 import type { ProxyCommands, SupervisorCommands } from './commands.ts';
+import type { CallJudge } from './tap/call-judge.ts';
 import { ownerOfSocket } from './tap/socket-owner.ts';
 
 interface Started {
@@ -23,6 +24,8 @@ export class ProxyThread {
   readonly triggers = new Map<number, Trigger>();
   /** The processes of which the tap has let a connection bypass the relay. */
   readonly missedCallers = new Set<string>();
+  /** Decides about the calls of a tap that guards. */
+  judgeCall: CallJudge = async () => ({ type: 'refuse' });
   readonly #script: string;
   readonly #report: (notice: Notice) => void;
   readonly #calls = new Map<string, CallFacts>();
@@ -64,6 +67,7 @@ export class ProxyThread {
     const worker = startThread(this.#script, { name: 'link-proxy' });
     const channel = new Channel<SupervisorCommands, ProxyCommands>(worker, {
       warn: (text) => this.#report(qualifier('relay-error', text)),
+      judgeCall: (caller, target) => this.judgeCall(caller, target),
       callHit: async (id, caller) => this.triggers.get(id)?.hit(caller),
       callRuleSpent: async (id) => this.triggers.get(id)?.spent(),
       updateCall: (call) => void this.#calls.set(`${call.caller}>${call.server}`, call),

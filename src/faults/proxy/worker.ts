@@ -11,6 +11,7 @@ import { Firewall } from './firewall.ts';
 import { OwnPorts } from './own-ports.ts';
 import { LinkProxy } from './proxy.ts';
 import { SocksServer } from './socks.ts';
+import type { CallJudge } from './tap/call-judge.ts';
 import { isComplete } from './tap/launchers.ts';
 import { Tap } from './tap/tap.ts';
 
@@ -18,6 +19,11 @@ const warn = (message: string) => void supervisor.ask('warn', message);
 const ownerOfSocket = async (inode: number, launchers: ReadonlyMap<number, string>) => {
   const owner = await supervisor.ask('ownerOfSocket', inode, launchers);
   return owner.ok ? owner.value : null;
+};
+
+const judgeCall: CallJudge = async (caller, target) => {
+  const verdict = await supervisor.ask('judgeCall', caller, target);
+  return verdict.ok ? verdict.value : { type: 'refuse' };
 };
 
 /** A message for each connection would keep waking the supervisor, which only needs periodic updates. */
@@ -111,16 +117,17 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     addMembers: async (members) => ({ port: await socks.addMembers(members), password }),
     portFor: (call, address) => ports.portFor(call, address),
     setRunning: (name, isRunning) => ports.setRunning(name, isRunning),
-    setServices(services, redirects) {
+    setServices(services) {
       proxy.services = services;
-      proxy.redirects = redirects;
+      tap.forgetVerdicts();
       return ports.applyRules();
     },
     publish(name, addresses) {
       proxy.published = [{ name, addresses }, ...proxy.published.filter((other) => other.name !== name)];
     },
     outsideCalls: () => tap.outsideCalls,
-    openTap: () => tap.open(),
+    openTap: (options) => tap.open(options, judgeCall),
+    originOf: (port) => proxy.originOf(port),
     launchers: () => tap.launchers.facts,
     openFirewall(program) {
       const ignoresMute = (name: string) =>

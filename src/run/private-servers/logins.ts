@@ -3,22 +3,8 @@ import { unescape as decodePercents } from 'node:querystring';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { schemeOf } from '../../supervisor/services/connection-string.ts';
-import type { OutsideServer } from './outside-servers.ts';
-
-/** An empty text means that the files do not say. */
-export interface Login {
-  readonly user: string;
-  readonly password: string;
-  readonly database: string;
-}
-
-export interface Logins {
-  /** That of the keys `user` and `password`. Null if the service has neither. */
-  readonly ofService: Login | null;
-  readonly ofUrls: readonly Login[];
-  /** The key `databases`. */
-  readonly databases: readonly string[] | null;
-}
+import type { Login, Logins } from './kind.ts';
+import type { OutsideServer } from './named-servers.ts';
 
 /** `environments` have the variables to which `user` and `password` may refer. Fails if such a variable is not set. */
 export function loginsOf(
@@ -44,6 +30,8 @@ export function loginsOf(
     ofService: isGiven ? { ...login, user, password: password ?? '' } : null,
     ofUrls,
     databases: service?.databases ?? null,
+    observed: [],
+    environment: environments[0] ?? {},
   });
 }
 
@@ -51,7 +39,7 @@ export function loginsOf(
 export function loginIn(text: string): Login {
   if (schemeOf(text) === null) {
     const keyword = (names: string): string => {
-      const found = new RegExp(`(?:^|[\\s;])(?:${names})=(?:'([^']*)'|([^\\s;]*))`, 'i').exec(text);
+      const found = new RegExp(`(?:^|[\\s;:])(?:${names})=(?:'([^']*)'|([^\\s;]*))`, 'i').exec(text);
       return found?.[1] ?? found?.[2] ?? '';
     };
     return {
@@ -60,6 +48,8 @@ export function loginIn(text: string): Login {
       database: keyword('dbname|database'),
     };
   }
+  // The path of such a URL is that of the socket.
+  const isSocket = /unix|socket/.test(schemeOf(text) ?? '');
   // Passwords often have an unescaped `/` or `#`, and parameters an `@`.
   const [beforeParameters = ''] = text.split(/[?;]\w+=/);
   const parameters = new URLSearchParams(text.slice(beforeParameters.length).replace(/^;/, ''));
@@ -68,6 +58,6 @@ export function loginIn(text: string): Login {
   return {
     user: parameters.get('user') ?? decodePercents(user),
     password: parameters.get('password') ?? decodePercents(password),
-    database: parameters.get('dbname') ?? decodePercents(database),
+    database: parameters.get('dbname') ?? (isSocket ? '' : decodePercents(database)),
   };
 }

@@ -1,57 +1,64 @@
-/** Finds the servers on other machines, which a test could fill with data and mails. */
+/** Finds the servers on other machines, which a test could fill with data and mails. The tap does not see them, so their names decide. */
 import { groupBy } from '../../base/group-by.ts';
-import { isSecretName } from '../../base/shown-url.ts';
-import { parseConnectionString, schemeOf } from '../../supervisor/services/connection-string.ts';
+import type { Address } from '../../supervisor/participant.ts';
 import { localAddressesOf } from '../../supervisor/services/network.ts';
-import { dependencyVariable, isStoreScheme } from '../../supervisor/services/protocols.ts';
 import type { RunPlan } from '../plan.ts';
 import { sharesAllData } from '../sharing/consent.ts';
-import { searchedEnvironments } from './outside-servers.ts';
+import { namedServers, type OutsideServer, variablesOf } from './named-servers.ts';
 
-export interface OtherHost {
-  readonly host: string;
+export interface OtherHost extends Address {
   /** The variable or the service that names it, or who has called it. */
   readonly source: string;
 }
 
-/** Returns the other machines that a test may use: those of `testHosts`, and those of the services that it may share. */
-export function allowedHosts({ config, services }: RunPlan): readonly string[] {
-  const shared = services.filter(({ shareData }) => shareData === true || sharesAllData());
-  return [...(config.testHosts ?? []), ...shared.flatMap(({ addresses }) => addresses.map(({ host }) => host))];
+/** Without a port, it stands for all servers of the machine. */
+export interface AllowedHost {
+  readonly host: string;
+  readonly port?: number;
 }
 
-/** Resolves to those of the services, and of the variables that name a database, a broker or a mail server, unless they are allowed. */
-export function configuredHosts(plan: RunPlan): Promise<readonly OtherHost[]> {
-  const allowed = allowedHosts(plan).map((host) => host.toLowerCase());
-  const named = [
-    ...plan.services.flatMap(({ name, addresses }) =>
-      addresses.map(({ host }) => ({ host, source: `service ${name}` })),
-    ),
-    ...searchedEnvironments(plan)
-      .flatMap((env) => Object.entries(env))
-      .flatMap(([source, value = '']) => hostsIn(source, value).map((host) => ({ host, source }))),
+/** Returns the machines of `testHosts`, and the addresses of the services that a test may share. */
+export function allowedHosts(plan: RunPlan, named = namedServers(plan)): readonly AllowedHost[] {
+  const shared = named.filter(({ service }) => service !== null && (service.shareData === true || sharesAllData()));
+  // DB_HOST without a port stands for several addresses, of which the service has chosen one.
+  const hostVariables = shared.flatMap(({ mentions }) =>
+    mentions.flatMap((one) => (one.lacksPort ? one.variable : [])),
+  );
+  const guessed = named.filter(({ mentions }) =>
+    mentions.every((one) => one.lacksPort && hostVariables.includes(one.variable)),
+  );
+  return [
+    ...(plan.config.testHosts ?? []).map((host) => ({ host: host.toLowerCase() })),
+    ...[...shared, ...guessed.filter(({ service }) => service === null)].flatMap(({ address }) => address ?? []),
   ];
-  return elsewhere(named.filter(({ host }) => !allowed.includes(host.toLowerCase())));
 }
 
-export function hostsIn(variable: string, value: string): readonly string[] {
-  const scheme = schemeOf(value);
-  if (!isStoreScheme(scheme ?? '') && !dependencyVariable.test(variable)) return [];
-  if (/(?:HOST|HOSTNAME|SERVER|SMTP_ADDRESS)$/.test(variable) && /^[\w.-]+$/.test(value)) return [value];
-  // A password can look like HOST:PORT.
-  if (scheme === null && isSecretName(variable)) return [];
-  const parsed = parseConnectionString(value.replace('+srv://', '://').replace(/^smtps:/, 'smtp:'));
-  return parsed.ok ? parsed.value.addresses.map(({ host }) => host) : [];
+export function isAllowed({ host, port }: Address, allowed: readonly AllowedHost[]): boolean {
+  return allowed.some((one) => one.host === host && (one.port ?? port) === port);
 }
 
-/** Resolves to those that are not this machine, each once. */
+/** Resolves to the named servers that are elsewhere, and not allowed. */
+export function configuredHosts(plan: RunPlan, named: readonly OutsideServer[]): Promise<readonly OtherHost[]> {
+  const allowed = allowedHosts(plan, named);
+  return elsewhere(
+    named.flatMap((server) => {
+      const { address, service } = server;
+      if (address === null || isAllowed(address, allowed)) return [];
+      return { ...address, source: service === null ? variablesOf(server).join(', ') : `service ${service.name}` };
+    }),
+  );
+}
+
+/** Resolves to those that are not this machine. Each host comes once for each source. */
 export async function elsewhere(all: readonly OtherHost[]): Promise<readonly OtherHost[]> {
-  const distinct = [...groupBy(all, ({ host }) => host).values()].flatMap(([first]) => first ?? []);
-  const local = await Promise.all(distinct.map(({ host }) => localAddressesOf({ host, port: 0 })));
+  const distinct = [...groupBy(all, ({ host, source }) => `${host} ${source}`).values()].flatMap(
+    ([first]) => first ?? [],
+  );
+  const local = await Promise.all(distinct.map(localAddressesOf));
   return distinct.filter((_, at) => local[at]?.length === 0);
 }
 
 export function testHostsRemedy(hosts: readonly OtherHost[], testHosts: readonly string[]): string {
-  const all = [...testHosts, ...hosts.map(({ host }) => host)];
-  return `if these servers are for tests, set testHosts: ${JSON.stringify(all)} in clusterctl.yaml`;
+  const all = new Set([...testHosts, ...hosts.map(({ host }) => host)]);
+  return `if these servers are for tests, set testHosts: ${JSON.stringify([...all])} in clusterctl.yaml`;
 }

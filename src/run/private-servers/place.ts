@@ -38,6 +38,8 @@ export interface PublishingContainer {
   /** The port of the server within the container. */
   readonly port: number;
   readonly variables: Readonly<Record<string, string>>;
+  /** When it has last started, in Unix time. */
+  readonly startedMs: number;
 }
 
 export type Child = ChildProcessWithoutNullStreams;
@@ -66,7 +68,8 @@ export async function containerAt({ port }: Address): Promise<PublishingContaine
     const lines: readonly unknown[] = isObject(config) && Array.isArray(config['Env']) ? config['Env'] : [];
     const variables = Object.fromEntries(lines.map((line) => String(line).split(/=(.*)/s, 2)));
     const names = [container.name, ...(container.composeService?.split('/').slice(1) ?? [])];
-    return { id: container.id, names, image: container.image, port: parseInt(inner, 10), variables };
+    const startedMs = Date.parse(String(isObject(item['State']) ? item['State']['StartedAt'] : '')) || 0;
+    return { id: container.id, names, image: container.image, port: parseInt(inner, 10), variables, startedMs };
   }
   return null;
 }
@@ -95,6 +98,11 @@ export async function ownerOf(pid: number | null): Promise<Installation['owner']
   return uid === undefined ? null : { uid: Number(uid), gid: Number(gid) };
 }
 
+/** Returns the folder for temporary folders with unix sockets, which this owner can write to. */
+export function socketParent(owner: Installation['owner']): string {
+  return owner === null && Buffer.byteLength(tmpdir()) <= temporaryFolderBytesMax ? tmpdir() : '/tmp';
+}
+
 /** Starts a program of an installation. It gets no variable of this process, since PGPORT and the like are meant for development. */
 export function spawnInstalled(
   { programs, owner }: Installation,
@@ -102,37 +110,37 @@ export function spawnInstalled(
   variables: Readonly<Record<string, string>> = {},
 ): Child {
   const { PATH = '', LD_LIBRARY_PATH } = process.env;
-  const isUsable = owner === null && Buffer.byteLength(tmpdir()) <= temporaryFolderBytesMax;
   const env = {
     PATH: [programs, PATH].join(delimiter),
     LD_LIBRARY_PATH,
     LC_ALL: 'C',
-    TMPDIR: isUsable ? tmpdir() : '/tmp',
+    TMPDIR: socketParent(owner),
     ...variables,
   };
   // In a session of its own, a script survives a kill of our process group, and cleans up.
   return spawn(program, args, { env, cwd: '/', detached: true, ...owner });
 }
 
-/** Starts a program in development's container. The values of the variables do not appear in the list of processes. */
+/** Starts a program in a running container. The values of the variables do not appear in the list of processes. */
 export function spawnInContainer(
   id: string,
   args: readonly string[],
   variables: Readonly<Record<string, string>>,
 ): Child {
   const flags = Object.keys(variables).map((name) => `--env=${name}`);
-  return spawn('docker', ['exec', ...flags, id, ...args], { env: { ...process.env, ...variables } });
+  return spawn('docker', ['exec', '--interactive', ...flags, id, ...args], { env: { ...process.env, ...variables } });
 }
 
 /**
  * Starts a script. `$1` is the host at which it may listen, so that it is reached at `port` of 127.0.0.1. A container gets neither the
- * entrypoint of its image, nor a volume, variable or network of development's container.
+ * entrypoint of its image, nor a volume, variable or network of development's container. `name` is for the container.
  */
-export function spawnScript(place: Place, script: string, port: number | null): Child {
+export function spawnScript(place: Place, script: string, port: number | null, name: string): Child {
   if (place.type === 'installation') return spawnInstalled(place, ['/bin/sh', '-c', script, 'sh', '127.0.0.1']);
   const flags = [
     ...['--rm', '--interactive', '--pull=never', '--log-driver=none', '--no-healthcheck', '--shm-size=256m'],
     '--label=clusterctl.private-server',
+    `--name=${name}`,
     '--tmpfs=/tmp:mode=1777',
     '--env=TMPDIR=/tmp',
     `--user=${place.user}`,
@@ -155,9 +163,13 @@ export function finished(child: Child, sink?: Writable): Promise<Result<string, 
   });
 }
 
+/** A full disk comes first, because it is the cause of the other errors. */
 export function firstError(log: string): string {
   const lines = log.trim().split('\n');
-  return plainText(lines.find((line) => /error|fatal|fail/i.test(line)) ?? lines.at(-1) ?? '').trim() || 'no message';
+  const [error] = [/no space left|quota exceeded/i, /error|fatal|fail/i].flatMap((cause) =>
+    lines.filter((line) => cause.test(line)),
+  );
+  return plainText(error ?? lines.at(-1) ?? '').trim() || 'no message';
 }
 
 /** Resolves to what a program has printed, also if it has failed. */

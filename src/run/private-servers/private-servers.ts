@@ -1,147 +1,291 @@
 /**
- * Gives a test its own data in place of the servers outside its run, or refuses the test. Every run has this, so no entry point can leave
- * it out. Under `start`, it does nothing.
+ * Keeps a test of an application from the servers outside it. Every run has this, so no entry point can leave it out. Under `start`, and
+ * beside only etcd, it does nothing.
+ *
+ * Each call is judged when it is made (`decision.ts`): by the tap, or without it by a preloaded file or by the stand-in that a variable names.
  */
-import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { isQualifier } from '../../base/notice.ts';
+import { endedText, type Qualifier, qualifier, qualifierLine } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { bindError } from '../../base/system/bind.ts';
-import type { Redirect } from '../../faults/proxy/proxy.ts';
-import { claimPort, releasePort } from '../../supervisor/ports/claims.ts';
+import { system } from '../../base/system/system.ts';
+import type { Relay } from '../../faults/links/relay.ts';
+import type { CallVerdict } from '../../faults/proxy/tap/call-judge.ts';
+import { realPath } from '../../supervisor/control/path.ts';
+import { type Participant, unrelayedCaller } from '../../supervisor/participant.ts';
+import type { Target } from '../../supervisor/ports/quiet-check.ts';
+import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import { isSameAddress } from '../../supervisor/services/connection-string.ts';
-import { type Move, movedAddress, movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
-import { protocolOfScheme } from '../../supervisor/services/protocols.ts';
-import type { Service } from '../../supervisor/services/service.ts';
+import { isLocalhost } from '../../supervisor/services/connection-string.ts';
+import { movedAddress, movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
+import { isOfThisMachine } from '../../supervisor/services/network.ts';
+import { hasAddress, type Service } from '../../supervisor/services/service.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
+import { namesByPid, openCalls } from '../outside-calls.ts';
 import type { RunPlan } from '../plan.ts';
 import type { Report } from '../report.ts';
 import { addressedText } from '../sharing/address-rules.ts';
-import { ciRemedy, sharesAllData } from '../sharing/consent.ts';
+import { sharesAllData } from '../sharing/consent.ts';
 import type { DevelopmentCopies } from '../sharing/development-copies.ts';
-import type { DumpHandover } from './dumps.ts';
+import { testsApplication } from '../tests-application.ts';
+import type { Judgement } from './call-guard.ts';
+import { type DumpHandover, dumpHandover } from './dumps.ts';
+import { implicitService } from './implicit-services.ts';
+import { type Leading, ledVariables, noLeading } from './leading.ts';
+import { Listeners } from './listeners.ts';
+import { describeServer, namedServers, searchedEnvironments, variablesOf } from './named-servers.ts';
 import { configuredHosts } from './other-hosts.ts';
-import {
-  describeServer,
-  kindOf,
-  type OutsideServer,
-  outsideServers,
-  searchedEnvironments,
-  testsApplication,
-  variablesOf,
-} from './outside-servers.ts';
-import { consentRemedy, notCopied, refusalText } from './rules.ts';
-import type { ServerProcess } from './server-process.ts';
-import type { Substitute } from './survey.ts';
+import { Preloads } from './preloads.ts';
+import { missedCall, noPrivateServer, notCopied, otherHostsRefusal, refusedCall } from './refusals.ts';
+import { Replacements, type TapCoverage } from './replacements.ts';
+import { StandIns } from './stand-ins.ts';
+import type { Substitute, SubstituteContext } from './substitutes.ts';
 
-/** Above the base ports of tests, and above memcached. The kernel hands none of them out by itself. */
-const portMin = 11_300;
-const portMax = 12_000;
-const host = '127.0.0.1';
+/** The run of the test, which exists only after the variables of its processes. */
+export interface GuardedRun {
+  processes(): readonly SupervisedProcess[];
+  participants(): readonly Participant[];
+  /** Returns the refusal of a call if `start` runs one of the test's entries at this port, or else null. */
+  copyText(caller: string, port: number): string | null;
+  /** Resolves when the run has the current result of `services`. */
+  publishServices(): Promise<void>;
+  /** Has a folder removed even if this process is killed. */
+  ownFolder(folder: string): void;
+}
+
+/** Who runs a program beside the processes: the command of `test`, any other command, or the user of the library. */
+export type CommandRole = 'test' | 'step' | 'library';
+
+/** The caller of a stand-in whose connection has not been found among those of the processes. */
+const unknownProcess = 'a program of the test';
+const noTap: TapCoverage = { processes: false, commands: false, sockets: false };
 
 export class PrivateServers {
   readonly #report: Report;
-  readonly #substitutes: Substitute[] = [];
-  readonly #moves: Move[] = [];
-  readonly #processes: ServerProcess[] = [];
-  /** The servers that have been judged. A reload may add others. */
-  readonly #known = new Set<string>();
+  readonly #standIns = new StandIns();
+  /** The final verdicts for programs without the tap, which keeps its own. */
+  readonly #verdicts = new Map<string, CallVerdict>();
+  readonly #reported = new Set<string>();
   #plan: RunPlan | null = null;
-  /** Whether PGHOST and PGPORT may lead to the private PostgreSQL, because the files name no other. */
-  #hasOnePostgres = false;
+  #run: GuardedRun | null = null;
+  #relay: Relay | null = null;
+  #tap = noTap;
+  /** Null unless the test is guarded. */
+  #replacements: Replacements | null = null;
+  #preloads: Preloads | null = null;
+  #leadings: Readonly<Record<CommandRole, Leading>> = { test: noLeading, step: noLeading, library: noLeading };
 
   constructor(report: Report) {
     this.#report = report;
   }
 
-  /** Whether a connection that ignores the variables could reach a server of development. */
-  get guardsAddresses(): boolean {
-    return this.#substitutes.some(({ type }) => type !== 'closed');
+  /** Whether the calls of this plan's processes need verdicts. */
+  static guards(plan: RunPlan): boolean {
+    return testsApplication(plan) && !sharesAllData();
   }
 
-  get moves(): readonly Move[] {
-    return this.#moves;
+  /** Call this before `provide`, and before any process of the test can listen. */
+  async begin(plan: RunPlan): Promise<void> {
+    this.#plan = plan;
+    if (!PrivateServers.guards(plan)) return;
+    const listeners = await Listeners.survey(plan.options.callerPid);
+    listeners.partsOfTest = (table) => namesByPid(this.#run?.processes() ?? [], table).keys();
+    this.#replacements = new Replacements({
+      listeners,
+      standIns: this.#standIns,
+      report: (notice) => (isQualifier(notice) ? this.#reportOnce(notice) : this.#report(notice)),
+      plan: () => this.#plan ?? plan,
+      relay: () => this.#relay,
+      publishServices: async () => this.#run?.publishServices(),
+      judge: (substitute) => this.#judgeConnection(substitute),
+    });
   }
 
-  /** What the tap does with connections to development's addresses. */
-  get redirects(): readonly Redirect[] {
-    const forbidden = this.#substitutes.filter(({ type }) => type === 'forbidden');
-    return [...this.#moves, ...forbidden.map(({ address }) => ({ from: address, to: null }))];
+  /** `relay` is null unless the run has faults on links. */
+  setLinks(tap: TapCoverage, relay: Relay | null): void {
+    [this.#tap, this.#relay] = [tap, relay];
   }
 
-  /** Starts the private servers that the plan needs, unless they run. The error is the refusal. */
-  async provide(plan: RunPlan): Promise<Result<void, string>> {
+  attach(run: GuardedRun): void {
+    this.#run = run;
+    this.#standIns.onFolder(run.ownFolder);
+  }
+
+  /** Whether the commands beside the processes need verdicts too, because there is an outside store. */
+  get guardsCommands(): boolean {
+    return this.#replacements?.hasStore === true;
+  }
+
+  /** Whether only a look at its connections can show that a process has reached an outside server. */
+  get needsWatch(): boolean {
+    return this.#replacements !== null && !this.#tap.processes;
+  }
+
+  /** Whether a client waits for a copy. */
+  get isAwaited(): boolean {
+    return this.#replacements?.substitutes.isAwaited === true;
+  }
+
+  /** What a command that reads the env files again must replace in them. */
+  get leading(): Pick<Leading, 'moves' | 'socketMoves'> {
+    return this.#leadings.step;
+  }
+
+  /** Starts the private servers that the files name, unless they run. The error says that the reported blockers refuse the test. */
+  async provide(plan: RunPlan, onlyDumps = false): Promise<Result<void, string>> {
     if (!testsApplication(plan)) return ok(undefined);
     this.#plan = plan;
-    const all = outsideServers(plan);
-    const servers = all.filter((server) => !this.#known.has(describeServer(server)) && !this.#isMoved(server));
-    const surveyed = await surveyOf(servers, plan, this.#report);
-    if (!surveyed.ok) return surveyed;
-    const started = await Promise.all(surveyed.value.map((substitute) => this.#start(substitute)));
-    const refused = surveyed.value.flatMap(({ server }, at) => {
-      const reason = started[at] ?? null;
-      return reason === null ? [] : { server, reason: `its private server does not start (${reason})` };
-    });
-    if (refused.length > 0) return err(refusalText(refused, [], plan));
-    for (const server of servers) this.#known.add(describeServer(server));
-    this.#hasOnePostgres =
-      this.#substitutes.filter(({ type }) => type === 'postgres').length === 1 &&
-      all.every((server) => kindOf(server) !== 'postgres' || this.#isMoved(server)) &&
-      !plan.planned.specs.some(({ command }) => protocolOfScheme('postgres')?.programs?.test(command));
+    this.#verdicts.clear();
+    const named = namedServers(plan);
+    const hosts = await configuredHosts(plan, named);
+    const replacements = this.#replacements;
+    const refused =
+      (await replacements?.provide(named, this.#tap, hosts.length > 0 ? 'nothing' : onlyDumps ? 'dumps' : 'servers')) ??
+      [];
+    const blockers = [
+      ...(hosts.length === 0 ? [] : [otherHostsRefusal(hosts, plan.config.testHosts ?? [])]),
+      ...(refused.length === 0 ? [] : [noPrivateServer(refused)]),
+    ];
+    for (const blocker of blockers) this.#reportOnce(blocker);
+    if (blockers.length > 0) return err(endedText(blockers));
+    if (replacements === null || onlyDumps) return ok(undefined);
+
+    const leadingOf = (isTapped: boolean, isGuarded: boolean): Promise<Leading> =>
+      replacements.leadingOf(unrelayedCaller, { isTapped, isGuarded, isProcess: false, tap: this.#tap });
+    const isTapped = this.#tap.commands;
+    this.#leadings = {
+      test: await leadingOf(isTapped, false),
+      step: await leadingOf(isTapped, true),
+      library: await leadingOf(false, false),
+    };
+    if (!this.#tap.processes || (!isTapped && this.guardsCommands))
+      this.#preloads ??= await Preloads.open(this.#standIns, (caller, target) => this.#judgePreloaded(caller, target));
     return ok(undefined);
   }
 
-  /** Returns the refusal of a run without the tap, or null. Only the tap can lead a config file's address to a private server. */
-  refusalWithoutTap(): string | null {
-    const reason = 'no variable holds its address, and there is no tap: name the variable in env of its service';
-    const refused = this.#substitutes.flatMap(({ type, server }) =>
-      (type === 'postgres' || type === 'redis') && !hasPortVariable(server) ? { server, reason } : [],
+  /** Returns the services as the test has them. `isListed` leaves out the private servers that no file declares and no client has used. */
+  services(isListed: boolean): readonly Service[] {
+    const declared = this.#plan?.services ?? [];
+    const substitutes = this.#replacements?.substitutes;
+    const own = new Map(
+      (substitutes?.all ?? []).flatMap((substitute) => {
+        const name = substitutes?.serviceOf(substitute) ?? null;
+        return name === null ? [] : [[name, substitute] as const];
+      }),
     );
-    return refused.length === 0 || this.#plan === null ? null : refusalText(refused, [], this.#plan);
-  }
-
-  /** Returns the services as the test has them. */
-  services(declared: readonly Service[]): readonly Service[] {
-    return declared.map((service) => {
-      const addresses = service.addresses.map((address) => movedAddress(address, this.#moves));
-      if (addresses.every((address, at) => address === service.addresses[at])) return service;
-      const fileValues = { ...service.fileValues, ...movedVariables({}, this.#moves, [service]) };
-      return { ...service, addresses, sockets: [], fileValues, isPrivate: true };
+    const implicit = [...own].flatMap(([name, { isUsed }]) =>
+      (isUsed || !isListed) && !declared.some((service) => service.name === name) ? implicitService(name, []) : [],
+    );
+    const { moves } = this.#leadings.library;
+    return [...declared, ...implicit].map((service) => {
+      const substitute = own.get(service.name);
+      const closed = service.addresses.map((address) => movedAddress(address, this.#replacements?.closed ?? []));
+      if (substitute === undefined && closed.every((address, at) => address === service.addresses[at])) return service;
+      const fileValues = { ...service.fileValues, ...movedVariables({}, moves, [service]) };
+      return {
+        ...service,
+        addresses: substitute === undefined ? closed : [substitute.address],
+        sockets: [],
+        fileValues,
+        isPrivate: true,
+      };
     });
   }
 
-  /** Returns the variables that must change in `env`. */
-  variablesIn(env: EnvironmentVariables): Readonly<Record<string, string>> {
-    if (this.#moves.length === 0) return {};
-    const moved = movedVariables(env, this.#moves, this.#plan?.services);
-    const postgres = this.#substitutes.find(({ type }) => type === 'postgres');
-    if (postgres === undefined || !this.#hasOnePostgres || env['PGPORT']) return moved;
-    // Otherwise a plain `psql` or `dropdb` would reach development, by its socket.
-    return { ...moved, PGHOST: host, PGPORT: String(movedAddress(postgres.address, this.#moves).port) };
+  /** Returns the variables that must change in `env` for a command, which may also load the env files itself. */
+  variablesFor(env: EnvironmentVariables, role: CommandRole): Readonly<Record<string, string>> {
+    // The preloaded files end with the test, whereas the library's user may keep the variables.
+    const isPreloaded = role !== 'library' && this.guardsCommands && !this.#tap.commands;
+    return {
+      ...this.#variablesWithFiles(env, this.#leadings[role]),
+      ...(isPreloaded && this.#preloads?.variablesFor(env, unrelayedCaller)),
+    };
   }
 
-  /** Like `variablesIn`, but adds the variables that `env` lacks, for a program that may load the env files itself. */
-  variablesFor(env: EnvironmentVariables): Readonly<Record<string, string>> {
-    if (this.#plan === null || this.#moves.length === 0) return {};
-    const { environment } = this.#plan;
-    const ofFiles = searchedEnvironments(this.#plan).flatMap((own) =>
-      Object.entries(movedVariables({ ...environment, ...own }, this.#moves)),
-    );
-    const lacking = ofFiles.filter(([name]) => env[name] === undefined).toReversed();
-    return { ...Object.fromEntries(lacking), ...this.variablesIn(env) };
-  }
-
-  /** Returns the process with the private addresses. `loadsEnvFiles`: it may read variables that it was not given. */
-  lead(spec: ProcessSpec, loadsEnvFiles: boolean): ProcessSpec {
-    if (this.#moves.length === 0 || spec.endpoint !== null) return spec;
-    const { command, env, ready } = spec;
+  /** Resolves to the process with the addresses of the stand-ins. `loadsEnvFiles`: it may read variables that it was not given. */
+  async lead(spec: ProcessSpec, loadsEnvFiles: boolean): Promise<ProcessSpec> {
+    if (this.#replacements === null || spec.endpoint !== null) return spec;
+    const { name, command, env, ready } = spec;
+    const isTapped = this.#tap.processes;
+    const leading = await this.#replacements.leadingOf(name, {
+      isTapped,
+      isGuarded: true,
+      isProcess: true,
+      tap: this.#tap,
+    });
+    const led = loadsEnvFiles ? this.#variablesWithFiles(env, leading) : this.#variablesIn(env, leading);
+    const added = { ...led, ...(!isTapped && this.#preloads?.variablesFor(env, name)) };
+    // Faults do not hit a ready check.
+    const ofCheck = {
+      ...Object.fromEntries(Object.keys(added).map((key) => [key, env[key]])),
+      ...this.variablesFor(env, 'step'),
+    };
     return {
       ...spec,
-      command: movedCommand(command, this.#moves),
-      env: { ...env, ...(loadsEnvFiles ? this.variablesFor(env) : this.variablesIn(env)) },
-      ...(ready.type === 'exec' && { ready: { ...ready, command: movedCommand(ready.command, this.#moves) } }),
+      command: movedCommand(command, leading.moves),
+      env: { ...env, ...added },
+      ...(Object.keys(ofCheck).length > 0 && { readyEnv: { ...ofCheck, ...spec.readyEnv } }),
+      ...(ready.type === 'exec' && {
+        ready: { ...ready, command: movedCommand(ready.command, this.#leadings.step.moves) },
+      }),
     };
+  }
+
+  /** Decides where a call goes. It ends the test if it refuses the call for a running server. Never rejects. */
+  async judgeCall(caller: string, target: Target): Promise<CallVerdict> {
+    const substitutes = this.#replacements?.substitutes;
+    if (substitutes === undefined) return { type: 'direct' };
+    try {
+      let substitute = this.#standInAt(target);
+      if (substitute === undefined) {
+        const judgement = await this.#judge(caller, target);
+        if (judgement === null || judgement.decision === 'direct') return { type: 'direct' };
+        if (judgement.decision === 'refused') this.#refuse(caller, judgement);
+        if (judgement.decision !== 'private') return { type: 'refuse' };
+        const count = substitutes.all.length;
+        substitute = await substitutes.open(judgement.server, judgement.kind);
+        if (substitutes.all.length > count) await this.#run?.publishServices();
+      }
+      if ('path' in target) return { type: 'path', path: await substitutes.pathFor(substitute, caller) };
+      if (this.#tap.processes)
+        return { type: 'port', port: substitute.address.port, service: substitutes.serviceOf(substitute) };
+      return { type: 'port', port: (await substitutes.addressFor(substitute, caller)).port, service: null };
+    } catch {
+      // The test is ending.
+      return { type: 'refuse' };
+    }
+  }
+
+  /** Call this for a connection that a process has open. It ends the test if that has gone to an outside server. */
+  async judgeOpenCall({ caller, host, port }: OutsideCall): Promise<void> {
+    if (
+      !this.needsWatch ||
+      !(isLocalhost(host) || isOfThisMachine(host)) ||
+      this.#standInAt({ host, port }) !== undefined
+    )
+      return;
+    const key = JSON.stringify([caller, { host, port }]);
+    const judgement = this.#verdicts.get(key)?.type === 'direct' ? null : await this.#judge(caller, { host, port });
+    if (judgement === null || judgement.decision === 'direct') return void this.#verdicts.set(key, { type: 'direct' });
+    const { server, kind } = judgement;
+    const variables = variablesOf(server).join(' or ') || 'a variable';
+    const remedy =
+      kind === undefined ? notCopied : (kind.defaults?.remedy ?? `let it take the address from ${variables}`);
+    this.#reportOnce(missedCall(caller, server, remedy));
+  }
+
+  /** Call this with the output of a process. It ends the test if development has refused a login by the guard in the variables. */
+  readOutput(name: string, output: Buffer): void {
+    for (const { server, kind } of this.#replacements?.substitutes.all ?? [])
+      if (kind?.defaults !== undefined && output.includes(`"${kind.defaults.guardWord}"`))
+        this.#reportOnce(
+          qualifier(
+            'reaches-development',
+            `${name} has called ${describeServer(server)}, and not the test's private server, so development has refused the login: ${kind.defaults.remedy}`,
+          ),
+        );
   }
 
   /**
@@ -149,68 +293,101 @@ export class PrivateServers {
    * would use a private server, and the test's own entry would be idle.
    */
   async refusalOfCopies(all: readonly ProcessSpec[], copies: DevelopmentCopies): Promise<string | null> {
-    const undeclared = this.#substitutes.filter(({ server, type }) => server.service === null && type !== 'closed');
+    const undeclared = (this.#replacements?.substitutes.all ?? []).filter(
+      ({ server, kind }) => kind !== undefined && server.service === null && server.mentions.length > 0,
+    );
     for (const spec of undeclared.length === 0 ? [] : all)
       for (const copy of await copies.portsOf(spec)) {
-        const found = undeclared.find(({ address }) => address.port === copy.port);
+        const found = undeclared.find(({ server }) => server.address?.port === copy.port);
         if (found !== undefined) return addressedText('the test', copy, variablesOf(found.server));
       }
     return null;
   }
 
-  /** Returns why the test must end if this call has gone to a server of development. Otherwise null. */
-  harmOf(call: OutsideCall): string | null {
-    const substitute = this.#substitutes.find(({ address }) => isSameAddress(address, call));
-    if (substitute === undefined || substitute.type === 'closed') return null;
-    const { server, type } = substitute;
-    const consent = `${consentRemedy([server])}; ${ciRemedy}`;
-    if (type === 'forbidden') return `${call.caller} calls ${describeServer(server)}, and ${notCopied}: ${consent}`;
-    const variables = variablesOf(server).join(' or ');
-    return `${call.caller} calls ${describeServer(server)}, and not the test's private server: make it take the address from ${variables || 'a variable that env of the service names'}; or, ${consent}`;
-  }
-
   /** Returns what may explain a failure before the first fault. */
   failureHints(): readonly Qualifier[] {
-    return this.#substitutes.flatMap(({ type, server }) => {
-      const name = describeServer(server);
-      if (type === 'redis')
-        return qualifier(
-          'caveat',
-          `the test's private server for ${name} starts empty: if the application needs keys, write them with --prepare of a search, setup of a scenario, or a task`,
-        );
-      if (type !== 'closed' || variablesOf(server).length === 0) return [];
-      return qualifier(
-        'caveat',
-        `${name} was down, so the test got a closed port for it: start it first, or give the entry that listens there the setting port`,
-      );
-    });
+    return this.#replacements?.failureHints() ?? [];
   }
 
   /** Resolves when the private servers and their data are gone. */
   async close(): Promise<void> {
-    await Promise.all(this.#processes.splice(0).map((process) => process.stop()));
-    await Promise.all(this.#moves.map(({ to }) => releasePort(to.port)));
+    this.#standIns.close();
+    await this.#replacements?.close();
   }
 
-  #isMoved({ address }: OutsideServer): boolean {
-    return address !== null && movedAddress(address, this.#moves) !== address;
+  #variablesIn(env: EnvironmentVariables, leading: Leading): Readonly<Record<string, string>> {
+    // A running Spring would fork the application outside the test.
+    return {
+      ...(this.guardsCommands && { DISABLE_SPRING: '1' }),
+      ...ledVariables(env, leading, this.#plan?.services ?? []),
+    };
   }
 
-  /** Resolves to why the server does not start, or to null. */
-  async #start(substitute: Substitute): Promise<string | null> {
-    if (substitute.type !== 'forbidden') {
-      const port = await claimFreePort();
-      if (port === null) return `no port from ${portMin} to ${portMax} is free`;
-      const started =
-        substitute.type === 'closed'
-          ? null
-          : await (await import('./survey.ts')).startServer(substitute.template, port);
-      if (started?.ok === false) return releasePort(port).then(() => started.error);
-      if (started !== null) this.#processes.push(started.value);
-      this.#moves.push({ from: substitute.address, to: { host, port } });
-    }
-    this.#substitutes.push(substitute);
-    return null;
+  /** Also adds the variables of the files that `env` lacks. */
+  #variablesWithFiles(env: EnvironmentVariables, leading: Leading): Readonly<Record<string, string>> {
+    if (this.#plan === null || this.#replacements === null) return {};
+    const { environment } = this.#plan;
+    const ofFiles = searchedEnvironments(this.#plan).flatMap((own) =>
+      Object.entries(movedVariables({ ...environment, ...own }, leading.moves, [], leading.socketMoves)),
+    );
+    const lacking = ofFiles.filter(([name]) => env[name] === undefined).toReversed();
+    return { ...Object.fromEntries(lacking), ...this.#variablesIn(env, leading) };
+  }
+
+  /** A client with a fixed folder for its socket and our port looks for a socket that does not exist. */
+  #standInAt(target: Target): Substitute | undefined {
+    return this.#replacements?.substitutes.all.find(({ address, kind }) =>
+      'path' in target
+        ? kind?.portOfSocket(target.path) === address.port && !existsSync(target.path)
+        : target.port === address.port && isLocalhost(target.host),
+    );
+  }
+
+  /** Resolves to null for an address of the run, which includes the members of a cluster that runs elsewhere. */
+  async #judge(caller: string, target: Target): Promise<Judgement | null> {
+    const run = this.#run;
+    const isOfRun =
+      'path' in target
+        ? dirname(target.path) === this.#standIns.createdFolder
+        : run?.participants().some((participant) => participant.isService !== true && hasAddress(participant, target));
+    if (isOfRun === true || this.#replacements === null) return null;
+    return this.#replacements.guard.judge(target, {
+      isCommand: run?.processes().some(({ spec }) => spec.name === caller) === false && caller !== unknownProcess,
+      hasDevelopmentCopyAt: (port) => run?.copyText(caller, port) != null,
+    });
+  }
+
+  async #judgePreloaded(caller: string, target: Target): Promise<CallVerdict> {
+    const key = JSON.stringify([caller, target]);
+    const verdict = this.#verdicts.get(key) ?? (await this.judgeCall(caller, target));
+    // Where nothing listens yet, a server of development may come up.
+    const isFinal =
+      verdict.type === 'direct'
+        ? !('path' in target) && (await system.listening([target.port])).length > 0
+        : verdict.type !== 'refuse';
+    if (isFinal) this.#verdicts.set(key, verdict);
+    return verdict;
+  }
+
+  async #judgeConnection({ server, address }: Substitute): ReturnType<SubstituteContext['judge']> {
+    const calls = await openCalls(this.#run?.processes() ?? []);
+    const caller = calls.find(({ port }) => port === address.port)?.caller ?? unknownProcess;
+    const judgement = await this.#judge(caller, server.address ?? { path: realPath(server.sockets[0] ?? '') });
+    if (judgement?.decision === 'refused') this.#refuse(caller, { ...judgement, server });
+    if (judgement === null || judgement.decision === 'direct') return 'direct';
+    return judgement.decision === 'private' ? (judgement.kind ?? null) : null;
+  }
+
+  #refuse(caller: string, { server, ownership }: Judgement): void {
+    const ofCopy = server.address === null ? null : (this.#run?.copyText(caller, server.address.port) ?? null);
+    this.#reportOnce(
+      ofCopy === null ? refusedCall(caller, server, ownership === 'start') : qualifier('reaches-development', ofCopy),
+    );
+  }
+
+  #reportOnce(item: Qualifier): void {
+    if (!this.#reported.has(item.text)) this.#report(item);
+    this.#reported.add(item.text);
   }
 }
 
@@ -219,43 +396,20 @@ export async function dumpForSearch(
   plan: RunPlan | null,
   onProgress: (text: string) => void,
 ): Promise<Result<DumpHandover, string>> {
-  const none = ok({ env: {}, descriptors: [] });
-  if (plan === null || !testsApplication(plan)) return none;
-  const surveyed = await surveyOf(outsideServers(plan), plan, (notice) => {
+  if (plan === null || !testsApplication(plan)) return ok({ env: {}, descriptors: [] });
+  const lines: string[] = [];
+  const servers = new PrivateServers((notice) => {
     // Each run reports the hints itself.
     if (typeof notice === 'string') onProgress(notice);
+    else if (isQualifier(notice) && notice.level === 'blocker') lines.push(qualifierLine(notice));
   });
-  if (!surveyed.ok) return surveyed;
-  return surveyed.value.length === 0 ? none : ok((await import('./survey.ts')).dumpHandover());
-}
-
-async function surveyOf(
-  all: readonly OutsideServer[],
-  plan: RunPlan,
-  report: Report,
-): Promise<Result<readonly Substitute[], string>> {
-  const servers = sharesAllData() ? [] : all;
-  const hosts = await configuredHosts(plan);
-  if (servers.some(({ service }) => service?.shareData !== true))
-    return (await import('./survey.ts')).survey(servers, hosts, plan, report);
-  return hosts.length === 0 ? ok([]) : err(refusalText([], hosts, plan));
-}
-
-/** Whether a variable holds the port. One with only the host cannot lead to a private server. */
-function hasPortVariable({ service, mentions }: OutsideServer): boolean {
-  return mentions.some(
-    ({ variable, text }) =>
-      variable !== null && (text !== null || variable.endsWith('PORT') || service?.env.includes(variable)),
-  );
-}
-
-async function claimFreePort(): Promise<number | null> {
-  const first = randomInt(portMax - portMin);
-  for (let attempt = 0; attempt < portMax - portMin; attempt++) {
-    const port = portMin + ((first + attempt) % (portMax - portMin));
-    if (!(await claimPort(port))) continue;
-    if ((await bindError(host, port)) === null) return port;
-    await releasePort(port);
+  try {
+    await servers.begin(plan);
+    // Each run refuses what needs the tap.
+    servers.setLinks({ processes: true, commands: true, sockets: true }, null);
+    const provided = await servers.provide(plan, true);
+    return provided.ok ? ok(dumpHandover(plan.environment, onProgress)) : err([...lines, provided.error].join('\n'));
+  } finally {
+    await servers.close();
   }
-  return null;
 }

@@ -1,166 +1,171 @@
-/** Decides what a test gets in place of each outside server, and makes the dumps. It is loaded only if there is such a server. */
+/** Decides before the start what the variables of a test get in place of the servers that they name, and what rules the test out. */
 import { listed } from '../../base/english.ts';
-import { qualifier } from '../../base/qualifier.ts';
-import { err, ok, type Result } from '../../base/result.ts';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { dependenciesOf } from '../../supervisor/config/settings.ts';
 import type { Address } from '../../supervisor/participant.ts';
+import type { Spec } from '../../supervisor/plan.ts';
+import { portsIn } from '../../supervisor/ready/checked-addresses.ts';
 import { usesContainers } from '../../supervisor/ready/container-command.ts';
-import { parseConnectionString, schemeOf } from '../../supervisor/services/connection-string.ts';
+import { isLocalhost, parseConnectionString } from '../../supervisor/services/connection-string.ts';
 import { connectionError, localAddressesOf } from '../../supervisor/services/network.ts';
-import { protocolAtPort, protocolOfScheme } from '../../supervisor/services/protocols.ts';
+import { mail, protocolAtPort, protocolOfScheme } from '../../supervisor/services/protocols.ts';
+import { serviceParticipant } from '../../supervisor/services/service.ts';
 import type { RunPlan } from '../plan.ts';
 import { processSettings } from '../process-settings.ts';
-import type { Report } from '../report.ts';
-import { askKind } from './ask-server.ts';
-import { dumps } from './dumps.ts';
-import { loginsOf } from './logins.ts';
-import type { OtherHost } from './other-hosts.ts';
-import {
-  describeServer,
-  keyOf,
-  kindOf,
-  type OutsideServer,
-  searchedEnvironments,
-  socketsOf,
-  variablesOf,
-} from './outside-servers.ts';
+import type { Judgement } from './call-guard.ts';
+import type { ServerClass } from './decision.ts';
+import type { ServerKind } from './kind.ts';
+import { describeServer, namedProtocol, type OutsideServer, variablesOf } from './named-servers.ts';
 import { containerAt } from './place.ts';
-import { accessPostgres } from './postgres-access.ts';
-import { dumpPostgres } from './postgres-dump.ts';
-import { inspectPostgres } from './postgres-source.ts';
-import { redisTemplate } from './redis.ts';
-import { dependentsOf, notCopied, possibleServers, type RefusedServer, refusalOf, refusalText } from './rules.ts';
-import type { ServerTemplate } from './server-process.ts';
+import { notCopied } from './refusals.ts';
 
-export { dumpHandover } from './dumps.ts';
-export { startServer } from './server-process.ts';
-
-/** What a test gets in place of a server on this machine. */
-export type Substitute = { readonly server: OutsideServer; readonly address: Address } & (
-  | { readonly type: 'postgres' | 'redis'; readonly template: ServerTemplate }
-  /** The server is down, and must stay out of reach if it comes up. */
+/** What stands in the variables for a named server. */
+export type Treatment =
+  | { readonly type: 'unchanged' }
+  /** It is down, and must stay out of reach if it comes up. */
   | { readonly type: 'closed' }
-  /** A service that no variable names. A call to it ends the test. */
-  | { readonly type: 'forbidden' }
-);
+  /** Without a kind, a call to the stand-in ends the test. */
+  | { readonly type: 'stand-in'; readonly kind: ServerKind | undefined }
+  | { readonly type: 'refused'; readonly reason: string };
 
-/** Makes the substitute, which may take long. Null if the test may use the address as it is. The errors are reasons. */
-type Decision = Result<(() => Promise<Result<Substitute, string>>) | null, string>;
+export interface SurveyContext {
+  readonly plan: RunPlan;
+  readonly hasTap: boolean;
+  /** Judges a call of a process. */
+  judge(server: OutsideServer): Promise<Judgement>;
+}
 
 /** Docker's port forwarder accepts a connection while its container does not listen, and closes it within this time. */
 const closeWaitMs = 20;
 
-/** Resolves to the substitutes, or to the refusal, which names every refused server and the other `hosts`. Starts no private server. */
-export async function survey(
-  servers: readonly OutsideServer[],
-  hosts: readonly OtherHost[],
-  plan: RunPlan,
-  report: Report,
-): Promise<Result<readonly Substitute[], string>> {
-  const decided = await Promise.all(
-    servers.map(async (server) => ({ server, decision: await decide(server, plan, report) })),
-  );
-  const refused: RefusedServer[] = decided.flatMap(({ server, decision }) =>
-    decision.ok ? [] : { server, reason: decision.error },
-  );
-  if (refused.length + hosts.length > 0) return err(refusalText(refused, hosts, plan));
-
-  const substitutes: Substitute[] = [];
-  for (const { server, decision } of decided) {
-    const made = decision.ok ? await decision.value?.() : undefined;
-    if (made?.ok === true) substitutes.push(made.value);
-    else if (made !== undefined) refused.push({ server, reason: made.error });
-  }
-  if (refused.length > 0) return err(refusalText(refused, [], plan));
-  const copied = substitutes.find(({ type }) => type === 'postgres');
-  for (const server of copied === undefined ? [] : servers)
-    if (copied !== undefined && server.service?.shareData === true && (await isBroker(server)))
-      report(
-        qualifier(
-          'caveat',
-          `${describeServer(server)} is shared, but ${describeServer(copied.server)} is a copy: ` +
-            "a worker of the test can take development's jobs and run them on the copy, so that they are lost",
-        ),
-      );
-  return ok(substitutes);
+/** Resolves to the named servers of this machine. */
+export async function localServers(named: readonly OutsideServer[]): Promise<readonly OutsideServer[]> {
+  const local = named.map(async (server) => {
+    const { address } = server;
+    return address === null || isLocalhost(address.host) || (await localAddressesOf(address)).length > 0
+      ? [server]
+      : [];
+  });
+  return (await Promise.all(local)).flat();
 }
 
-async function decide(server: OutsideServer, plan: RunPlan, report: Report): Promise<Decision> {
-  const { address, service } = server;
-  if (service?.shareData === true || kindOf(server) === 'mail') return ok(null);
-  if (address === null) return decideWithoutAddress(server);
-  // Other machines need their own consent.
-  if ((await localAddressesOf(address)).length === 0) return ok(null);
-  const substitute = (found: Substitute): Decision => ok(async () => ok(found));
-  const logins = loginsOf(server, searchedEnvironments(plan));
-  const given = logins.ok ? [logins.value.ofService ?? [], logins.value.ofUrls].flat() : [];
-  const key = JSON.stringify([keyOf(address), given.map(({ user, database }) => [user, database]), service?.databases]);
-  const dump = dumps.get(key);
-  if (dump !== undefined) {
-    const refusal = refusalOf(server, 'postgres');
-    return refusal === null ? substitute({ type: 'postgres', server, address, template: dump }) : err(refusal);
-  }
-
+/** For a server of this machine for which there is no consent. */
+export async function treatmentOf(server: OutsideServer, { plan, hasTap, judge }: SurveyContext): Promise<Treatment> {
+  const { address, sockets, mentions, service } = server;
+  const texts = mentions.flatMap(({ text }) => text ?? []).map((text) => parseConnectionString(text));
+  if (namedProtocol(server) === mail) return { type: 'unchanged' };
+  if (address === null && sockets.length === 0)
+    return {
+      type: 'refused',
+      reason: `its address cannot be read: ${texts.flatMap((text) => (text.ok ? [] : text.error))[0]}`,
+    };
   if (!(await isUp(server))) {
     const dependents = dependentsOf(server, plan);
-    if (dependents.length > 0) return err(`it is down, and ${listed(dependents, 'and')} would wait for it: start it`);
-    return possibleServers(server, plan).length > 0 ? ok(null) : substitute({ type: 'closed', server, address });
+    if (dependents.length > 0)
+      return { type: 'refused', reason: `it is down, and ${listed(dependents, 'and')} would wait for it: start it` };
+    const isNamed = address !== null && mentions.some(({ lacksPort }) => lacksPort !== true);
+    return { type: isNamed && possibleServers(server, plan).length === 0 ? 'closed' : 'unchanged' };
   }
-  if (await isTakenOver(server, address, plan)) return ok(null);
-  const kind = kindOf(server) ?? (await askKind(address));
-  if (kind === 'mail') return ok(null);
-  if (kind === 'other' && variablesOf(server).length === 0) return substitute({ type: 'forbidden', server, address });
-  const refusal = refusalOf(server, kind);
-  if (refusal !== null) return err(refusal);
-  if (!logins.ok) return logins;
 
-  if (kind === 'redis') {
-    const template = await redisTemplate(address, logins.value);
-    return template.ok ? substitute({ type: 'redis', server, address, template: template.value }) : template;
+  const { decision, kind } = await judge(server);
+  if (decision === 'direct' || decision === 'closed') return { type: 'unchanged' };
+  if (decision === 'private') {
+    const hostCounts = texts.map((text) => (text.ok ? text.value.addresses.length : 0));
+    return Math.max(service?.addresses.length ?? 0, ...hostCounts) > 1
+      ? { type: 'refused', reason: 'its URL lists several hosts, which one private server cannot replace' }
+      : { type: 'stand-in', kind };
   }
-  const access = await accessPostgres(address, logins.value, plan.environment);
-  const source = access.ok ? await inspectPostgres(access.value, logins.value) : access;
-  if (!source.ok) return source;
-  return ok(async () => {
-    const template = await dumpPostgres(source.value, (text) => report(`copying ${describeServer(server)}: ${text}`));
-    if (!template.ok) return template;
-    dumps.set(key, template.value);
-    return ok({ type: 'postgres', server, address, template: template.value });
-  });
+  // Drivers in C, Go and Java may take the address from a file, and only the tap would stop them.
+  const isRefused = !hasTap && variablesOf(server).length > 0;
+  return isRefused ? { type: 'refused', reason: notCopied } : { type: 'stand-in', kind: undefined };
 }
 
-async function decideWithoutAddress(server: OutsideServer): Promise<Decision> {
-  const [unreadable] = server.mentions.flatMap(({ text }) => {
-    const parsed = parseConnectionString(text ?? '1');
-    return parsed.ok ? [] : parsed.error;
-  });
-  if (unreadable !== undefined) return err(`its address cannot be read: ${unreadable}`);
-  const kind = kindOf(server);
-  if (!(await isUp(server))) return ok(null);
-  return err((kind === 'other' ? null : refusalOf(server, 'redis')) ?? notCopied);
+/** Resolves to the server that the clients of this kind reach without an address, if it is up. */
+export async function defaultServer(
+  kind: ServerKind,
+  plan: RunPlan,
+  oldPorts: ReadonlySet<number>,
+): Promise<OutsideServer | null> {
+  const port = defaultPortOf(kind, plan);
+  const server = {
+    address: { host: 'localhost', port },
+    sockets: kind.defaultSockets(port),
+    service: null,
+    mentions: [],
+  };
+  return oldPorts.has(port) || (await isUp(server)) ? server : null;
 }
 
-/** A URL with the folder of a socket does not mean the TCP port. */
-async function isUp(server: OutsideServer): Promise<boolean> {
-  const sockets = socketsOf(server).map((path) => ({ path }));
-  const isOnlySocket =
-    server.mentions.every(({ text }) => /[?& ]host=(?:\/|%2f)|[@/]%2f/i.test(` ${text}`)) && sockets.length > 0;
-  const targets = [...(server.address === null || isOnlySocket ? [] : [server.address]), ...sockets];
-  return (await Promise.all(targets.map((target) => connectionError(target, closeWaitMs)))).includes(null);
+export function defaultPortOf({ scheme, defaults }: ServerKind, { environment }: RunPlan): number {
+  const port = Number(environment[defaults?.portVariable ?? '']);
+  return Number.isInteger(port) && port > 0 && port < 65_536 ? port : (protocolOfScheme(scheme)?.port ?? 0);
 }
 
-/** Whether an entry with `shareData` takes over the container at this address. Faults on that entry would miss a private server. */
-async function isTakenOver(server: OutsideServer, address: Address, plan: RunPlan): Promise<boolean> {
-  const sharing = possibleServers(server, plan).filter(
+/** Whether an entry runs a server of this kind, which would take the variables of its clients for its own address. */
+export function runsOwnServer({ scheme }: ServerKind, { planned }: RunPlan): boolean {
+  return planned.specs.some(({ command }) => protocolOfScheme(scheme)?.programs?.test(command));
+}
+
+/**
+ * Whether an entry with `shareData` takes over the container at this address. Faults on that entry would miss a private server, but a store
+ * is shared only if the entry names its container.
+ */
+export async function isTakenOver(address: Address, serverClass: ServerClass, plan: RunPlan): Promise<boolean> {
+  const sharing = plan.planned.specs.filter(
     (spec) => usesContainers(spec.command) && processSettings(spec, plan.config, plan.options).all.shareData === true,
   );
   const container = sharing.length === 0 ? null : await containerAt(address);
-  return sharing.some(({ command }) => container?.names.some((name) => command.split(/\s+/).includes(name)));
+  if (container === null) return false;
+  return (
+    serverClass !== 'private' ||
+    sharing.some(({ command }) => container.names.some((name) => command.split(/\s+/).includes(name)))
+  );
 }
 
-async function isBroker(server: OutsideServer): Promise<boolean> {
-  const { address, mentions } = server;
-  const protocol = mentions.map(({ text }) => protocolOfScheme(schemeOf(text ?? '') ?? '')).find(Boolean);
-  if (protocol !== undefined || address === null) return protocol?.isBroker === true;
-  if (protocolAtPort(address.port)?.isBroker === true) return true;
-  return (await localAddressesOf(address)).length > 0 && (await askKind(address)) === 'redis';
+/** Returns a hint for each shared broker beside a copied database. */
+export function sharedBrokerHints(shared: readonly OutsideServer[], copied: OutsideServer): readonly Qualifier[] {
+  return shared.flatMap((server) =>
+    (namedProtocol(server) ?? protocolAtPort(server.address?.port ?? 0))?.isBroker === true && server.service !== null
+      ? qualifier(
+          'shared-broker',
+          `${describeServer(server)} is shared, but ${describeServer(copied)} is a copy: ` +
+            "a worker of the test can take development's jobs and run them on the copy, so that they are lost",
+        )
+      : [],
+  );
+}
+
+async function isUp({ address, sockets }: OutsideServer): Promise<boolean> {
+  const targets = [...(address === null ? [] : [address]), ...sockets.map((path) => ({ path }))];
+  return (await Promise.all(targets.map((target) => connectionError(target, closeWaitMs)))).includes(null);
+}
+
+/** Returns the names of the processes that wait for this server. */
+function dependentsOf({ service }: OutsideServer, { planned, config, services }: RunPlan): readonly string[] {
+  if (service === null) return [];
+  const others = [...planned.specs, ...services.map(serviceParticipant)];
+  return planned.specs.flatMap((spec) =>
+    dependenciesOf(config, spec, others).includes(service.name) ? spec.name : [],
+  );
+}
+
+/**
+ * Returns the entries that may listen at an undeclared address, as `cache: redis-server` does at port 6379. An entry may do so if it names
+ * the port, runs a container, or runs or is named after such a server. Anything may serve HTTP.
+ */
+function possibleServers(server: OutsideServer, plan: RunPlan): readonly Spec[] {
+  const { address, service } = server;
+  if (address === null || (service !== null && service.isImplicit !== true)) return [];
+  const protocols = [namedProtocol(server), protocolAtPort(address.port)].filter((protocol) => protocol !== undefined);
+  const isHttp = server.mentions.some(({ text }) => text?.startsWith('http'));
+  return plan.planned.specs.filter((spec) => {
+    const { ready } = processSettings(spec, plan.config, plan.options).all;
+    const text = `${spec.command} ${JSON.stringify(ready)}`;
+    return (
+      isHttp ||
+      portsIn(text.replace(/\w+:\/\/\S+@\S+/g, ''), {}).includes(address.port) ||
+      usesContainers(spec.command) ||
+      protocols.some(({ schemes, programs }) => schemes.includes(spec.entry) || programs?.test(spec.command))
+    );
+  });
 }

@@ -1,6 +1,6 @@
 /**
- * Notices when a test reaches the development copy of one of its own entries, or a server in whose place it has a private one. A
- * scenario's faults then hit a server that nobody uses. Costs nothing unless there is such a server.
+ * Notices when a test reaches the development copy of one of its own entries. A scenario's faults then hit a server that nobody uses. Without
+ * the tap, it also has the other open connections of a test's processes judged.
  */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
@@ -19,7 +19,7 @@ const intervalMs = 1_000;
 
 export interface WatchedCallers {
   processes(): readonly SupervisedProcess[];
-  readonly privateServers: Pick<PrivateServers, 'guardsAddresses' | 'harmOf'>;
+  readonly privateServers: Pick<PrivateServers, 'needsWatch' | 'judgeOpenCall'>;
   /** The user has chosen the addresses of these. */
   services(): readonly Service[];
   /** Resolves to the connections that are open now, and to all earlier ones that are known. */
@@ -54,12 +54,16 @@ export class CallWatch {
   async look(): Promise<void> {
     if (!this.#hasWork || this.#closed.signal.aborted) return;
     for (const call of await this.#looks.run(() => this.#run.calls().catch(() => []))) {
-      const harm = this.#run.privateServers.harmOf(call);
-      if (harm !== null) return this.#onReached(harm);
-      const copy = this.#ports.find(({ port }) => port === call.port);
-      if (copy === undefined || !(isLocalhost(call.host) || isOfThisMachine(call.host))) continue;
-      this.#onReached(reachedText(call.caller, copy, this.#variablesOf(call.caller, copy)));
+      const text = isLocalhost(call.host) || isOfThisMachine(call.host) ? this.copyText(call.caller, call.port) : null;
+      if (text === null) await this.#run.privateServers.judgeOpenCall(call);
+      else this.#onReached(text);
     }
+  }
+
+  /** Returns why this caller must not reach this port of the machine, or null if no development copy listens there. */
+  copyText(caller: string, port: number): string | null {
+    const copy = this.#ports.find((one) => one.port === port);
+    return copy === undefined ? null : reachedText(caller, copy, this.#variablesOf(caller, copy));
   }
 
   /** Call this before each attempt of a check. Returns false, after reporting it, if the check names such a copy. */
@@ -88,7 +92,7 @@ export class CallWatch {
   }
 
   get #hasWork(): boolean {
-    return this.#ports.length > 0 || this.#run.privateServers.guardsAddresses;
+    return this.#ports.length > 0 || this.#run.privateServers.needsWatch;
   }
 
   async #watch(): Promise<void> {

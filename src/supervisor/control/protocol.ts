@@ -29,7 +29,7 @@ import type { FaultFacts, Observation, RunEvent, ServiceFacts, UndeclaredAddress
 import type { Address } from '../participant.ts';
 import type { ScreenSnapshot, TerminalSize } from '../process/leader.ts';
 import type { Exit } from '../process/machine.ts';
-import type { Move } from '../services/moved-addresses.ts';
+import type { Move, SocketMove } from '../services/moved-addresses.ts';
 import type { Source } from './path.ts';
 
 export const controlCommands = [
@@ -104,6 +104,8 @@ export interface RunEnvironment {
   readonly pipes?: Readonly<Record<string, string>>;
   /** The addresses of development that a test has replaced. Absent if there are none. */
   readonly moves?: readonly Move[];
+  /** The same for unix sockets. */
+  readonly socketMoves?: readonly SocketMove[];
 }
 
 /** What a process of `start` uses, and a test beside `start` must leave alone. Commands may hold secrets, so commands appear as digests. */

@@ -132,11 +132,15 @@ export class DeclaredMember implements MemberSource {
     if (!this.#awake.signal.aborted) this.#sample(Number.NEGATIVE_INFINITY);
   }
 
-  async #keepAsking(question: RoleQuery, { cwd, env, readyEnv }: ProcessSpec, signal: AbortSignal): Promise<void> {
+  async #keepAsking(
+    question: RoleQuery,
+    { cwd, env, readyEnv, checkLauncher }: ProcessSpec,
+    signal: AbortSignal,
+  ): Promise<void> {
     signal.addEventListener('abort', () => this.#wanted.abort());
     const { askRole } = await import('./ask-role.ts');
     const read = answerReader(question, this.membership.patterns);
-    const environment = { cwd, env: { ...env, ...readyEnv, [processVariable]: this.#name } };
+    const environment = { cwd, env: { ...env, ...readyEnv, [processVariable]: this.#name }, launcher: checkLauncher };
     let failures = 0;
     while (!signal.aborted) {
       const [askedMs, indexAskedMs, answered] = [performance.now(), Date.now(), this.#answered];

@@ -302,8 +302,6 @@ export interface UndeclaredAddress {
   readonly callers: readonly string[];
   /** The line under `services:` that would declare the address. */
   readonly declaration: string;
-  /** Present if the test has a private server in its place. */
-  readonly isPrivate?: true;
 }
 
 /** A fault that has been injected and not healed yet. */

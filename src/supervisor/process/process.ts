@@ -473,7 +473,12 @@ export class SupervisedProcess {
     // A script without a check is ready at once, before it has called any client.
     const mayAwait = this.#spec.awaitsContainer && (ready.type !== 'started' || usesContainers(this.#spec.command));
     const isEarly = mayAwait ? () => this.isStartingContainer() : undefined;
-    this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } }, priors, isEarly);
+    this.#readiness.begin(
+      ready,
+      { cwd, env: { ...env, ...this.#spec.readyEnv }, launcher: this.#spec.checkLauncher },
+      priors,
+      isEarly,
+    );
   }
 
   #ended(exit: Exit): void {

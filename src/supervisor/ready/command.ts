@@ -22,10 +22,16 @@ export type CommandRunner = (command: string, timeoutMs: number, signal: AbortSi
  * Without `outputBytesMax`, output is discarded. With it, the output is stdout after a success and the start of stderr
  * otherwise, the process group is killed afterwards, and longer output rejects.
  */
-export function shellRunner({ cwd, env }: ShellPlace, outputBytesMax = 0): CommandRunner {
+export function shellRunner({ cwd, env, launcher }: ShellPlace, outputBytesMax = 0): CommandRunner {
   return async (command, timeoutMs, signal) => {
     const stream = outputBytesMax > 0 ? 'pipe' : 'ignore';
-    const { child, exited, kill } = runShell(command, { cwd, env, signal, stdio: ['ignore', stream, stream] });
+    const { child, exited, kill } = runShell(command, {
+      cwd,
+      env,
+      launcher,
+      signal,
+      stdio: ['ignore', stream, stream],
+    });
     const ended = Promise.all([exited, readText(child.stdout, outputBytesMax), readText(child.stderr, outputBytesMax)]);
     const settled = Promise.allSettled([ended]).then(ok);
     const { ok: isInTime } = await withDeadline(timeoutMs, signal, () => settled);

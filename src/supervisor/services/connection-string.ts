@@ -10,14 +10,15 @@ export interface ConnectionString {
   readonly addresses: readonly Address[];
   /** Where its unix socket may be. Empty if it names a TCP host. */
   readonly sockets: readonly string[];
-  /** Returns the string with each address replaced, and all else unchanged. A unix socket stays. */
+  /** Returns the string with each address replaced, and all else unchanged. PostgreSQL's unix socket gives way to the address; others stay. */
   replace(map: (address: Address) => Address): string;
 }
 
 const lengthMax = 8_192;
 const postgresPort = 5432;
+const mysqlPort = 3306;
 /** Where libpq looks for its socket on Debian and Red Hat, and elsewhere. */
-const postgresFolders = ['/var/run/postgresql', '/tmp'];
+export const postgresFolders = ['/var/run/postgresql', '/tmp'];
 const invalid = err('expected a URL, HOST:PORT or a port');
 
 /**
@@ -31,7 +32,7 @@ export function parseConnectionString(text: string, defaultHost = 'localhost'): 
   const scheme = schemeOf(text);
   if (scheme !== null) return parseUrl(text, scheme, text.indexOf('://') + '://'.length);
   const [, before, hosts] = /^((?:.*@)?tcp\()([^()]+)\)/.exec(text) ?? [];
-  if (before !== undefined && hosts !== undefined) return parseHosts(text, before.length, hosts, 3306);
+  if (before !== undefined && hosts !== undefined) return parseHosts(text, before.length, hosts, mysqlPort);
   return text.includes('=') ? parseKeywords(text) : parseHosts(text, 0, text, undefined);
 }
 
@@ -67,10 +68,16 @@ function parseUrl(text: string, scheme: string, afterScheme: number): Result<Con
   if (defaultPort === postgresPort) {
     const [, ownHost = '', ownPort = postgresPort] = /^(.*?)(?::(\d+))?$/.exec(hosts) ?? [];
     const host = parameters.get('host') ?? ownHost.replace(/%2f/gi, '/');
-    if (host === '' || host.startsWith('/'))
-      return onPostgresSocket(text, host, Number(parameters.get('port') ?? ownPort));
-    if (parameters.has('host') || parameters.has('port'))
-      return err('expected host and port before the path of the URL, not as parameters');
+    const rest = text
+      .slice(start + hosts.length)
+      .replace(/(?<=[?&])(?:host|port)=[^&]*&?/g, '')
+      .replace(/[?&]$/, '');
+    if (host === '' || host.startsWith('/') || parameters.has('host') || parameters.has('port'))
+      return onPostgres(
+        host,
+        Number(parameters.get('port') ?? ownPort),
+        (address) => text.slice(0, start) + formatAddress(address) + rest,
+      );
   }
   return hosts === '' && defaultPort === undefined
     ? err('the URL has no host: add one, such as localhost')
@@ -101,19 +108,27 @@ function parseHosts(
   });
 }
 
-/** Parses the keywords of libpq, or those of ADO.NET, which have `;` between them. */
+/** Parses the keywords of libpq, or those of ADO.NET and PDO, which have `;` between them. */
 function parseKeywords(text: string): Result<ConnectionString, string> {
-  const hostPattern = /(?<=(?:^|[\s;])(?:host|server)=)[\w./:-]+/i;
-  const portPattern = /(?<=(?:^|[\s;])port=)\d+/i;
+  const hostPattern = /(?<=(?:^|[\s;:])(?:host|server)=)[\w./:-]+/i;
+  const portPattern = /(?<=(?:^|[\s;:])port=)\d+/i;
   const [host = ''] = hostPattern.exec(text) ?? [];
   const [port] = portPattern.exec(text) ?? [];
-  if (host.startsWith('/') || (host === '' && /\bdbname=/.test(text)))
-    return onPostgresSocket(text, host, Number(port ?? postgresPort));
+  const separator = /;|^\w+:/.test(text) ? ';' : ' ';
+  const withKeyword = (own: string, pattern: RegExp, assignment: string): string =>
+    pattern.test(own)
+      ? own.replace(pattern, assignment.replace(/^\w+=/, ''))
+      : own.replace(/;?$/, separator + assignment);
+  const format = (address: Address): string =>
+    withKeyword(withKeyword(text, hostPattern, `host=${address.host}`), portPattern, `port=${address.port}`);
+  const isMysql = text.startsWith('mysql:');
+  // Npgsql and libpq say `host`, whereas `server` is the keyword of several databases.
+  const isPostgres =
+    host.startsWith('/') || /\bdbname=/.test(text) || /^(?=.*\bhost=).*\b(?:database|user(?:name)?)=/i.test(text);
+  if (isPostgres && !isMysql) return onPostgres(host, Number(port ?? postgresPort), format);
   if (host === '') return invalid;
-  if (port === undefined) return err('the connection string has a host but no port: add port=NUMBER');
-  return single(host, port, (address) =>
-    text.replace(hostPattern, address.host).replace(portPattern, String(address.port)),
-  );
+  if (port === undefined && !isMysql) return err('the connection string has a host but no port: add port=NUMBER');
+  return single(host, port ?? String(mysqlPort), format);
 }
 
 function single(host: string, port: string, format: (address: Address) => string): Result<ConnectionString, string> {
@@ -123,19 +138,23 @@ function single(host: string, port: string, format: (address: Address) => string
     : address;
 }
 
-/** Without a host, libpq uses its socket, but other drivers connect to localhost. */
-function onPostgresSocket(text: string, folder: string, port: number): Result<ConnectionString, string> {
-  const address = toAddress('localhost', port);
-  const sockets = (folder === '' ? postgresFolders : [folder]).map((path) => `${path}/.s.PGSQL.${port}`);
-  return address.ok ? onSockets(text, sockets, [address.value]) : address;
+/** `host` may be the folder of a socket. Without a host, libpq uses its socket, but other drivers connect to localhost. */
+function onPostgres(
+  host: string,
+  port: number,
+  format: (address: Address) => string,
+): Result<ConnectionString, string> {
+  const folders = host === '' ? postgresFolders : host.startsWith('/') ? [host] : [];
+  const parsed = single(folders.length > 0 ? 'localhost' : host, String(port), format);
+  return parsed.ok ? ok({ ...parsed.value, sockets: folders.map((folder) => postgresSocket(folder, port)) }) : parsed;
 }
 
-function onSockets(
-  text: string,
-  sockets: readonly string[],
-  addresses: readonly Address[] = [],
-): Result<ConnectionString, string> {
-  return ok({ addresses, sockets, replace: () => text });
+export function postgresSocket(folder: string, port: number): string {
+  return `${folder}/.s.PGSQL.${port}`;
+}
+
+function onSockets(text: string, sockets: readonly string[]): Result<ConnectionString, string> {
+  return ok({ addresses: [], sockets, replace: () => text });
 }
 
 function toAddress(host: string, port: number): Result<Address, string> {

@@ -3,8 +3,8 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { assignmentsIn } from '../../base/shown-url.ts';
 import { isOurs } from '../env-file/template.ts';
 import type { Address } from '../participant.ts';
+import { portMax } from '../plan.ts';
 import { isSameAddress, parseConnectionString } from './connection-string.ts';
-import { dependencyVariable } from './protocols.ts';
 import { redirectedVariables, type ServiceVariables } from './service.ts';
 
 export interface Move {
@@ -12,46 +12,53 @@ export interface Move {
   readonly to: Address;
 }
 
-/** A dependency whose host and port are in variables of their own, as in DB_HOST and DB_PORT. One of the two may be missing. */
+/** The same for a unix socket, by its path as variables have it. */
+export interface SocketMove {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** An address whose host and port are in variables of their own, as in DB_HOST and DB_PORT. One of the two may be missing. */
 export interface SeparateAddress {
-  readonly address: Address;
+  /** A name, an IP address, or the folder of PostgreSQL's socket. */
+  readonly host: string;
+  readonly port: number | null;
   readonly hostVariable: string | null;
   readonly portVariable: string | null;
 }
 
-/** The ports that clients use if they are given only a host. The first match counts. */
-const defaultPorts: readonly (readonly [variable: RegExp, ports: readonly number[]])[] = [
-  [/POSTGRES|(?:^|_)PG/, [5432]],
-  [/MYSQL/, [3306]],
-  [/REDIS/, [6379]],
-  [/MONGO/, [27_017]],
-  [/(?:^|_)(?:DB|DATABASE|SQL)/, [5432, 3306]],
-];
 const url = /\b[a-z][\w+.-]*:\/\/[^\s'"`<>|;]+/gi;
+const hostSuffixes = ['HOST', 'HOSTNAME', 'SERVER', 'ADDRESS', 'ADDR'];
 
 export function movedAddress(address: Address, moves: readonly Move[]): Address {
   return moves.find(({ from }) => isSameAddress(from, address))?.to ?? address;
 }
 
-/** Returns the variables whose values change. These include what only the env files of the `services` set. */
+/** Returns the variables whose values change, whatever they are called. These include what only the env files of the `services` set. */
 export function movedVariables(
   env: EnvironmentVariables,
   moves: readonly Move[],
   services: readonly ServiceVariables[] = [],
+  socketMoves: readonly SocketMove[] = [],
 ): Readonly<Record<string, string>> {
-  if (moves.length === 0) return {};
+  if (moves.length + socketMoves.length === 0) return {};
   const map = (address: Address): Address => movedAddress(address, moves);
   const moved: Record<string, string> = {};
   for (const [name, value] of Object.entries(env)) {
-    if (value === undefined || /^no_proxy$/i.test(name)) continue;
+    if (value === undefined || /^no_proxy$/i.test(name) || isOurs(name)) continue;
     // DISPLAY=:1 has no host.
     const whole = /^\w.*[:=]/.test(value) ? movedConnectionString(value, moves) : value;
-    const changed = movedUrls(whole, moves);
+    const changed = socketMoves.reduce(
+      (text, { from, to }) => text.replaceAll(from, () => to),
+      movedUrls(whole, moves),
+    );
     if (changed !== value) moved[name] = changed;
   }
-  for (const { address, hostVariable, portVariable } of separateAddresses(env)) {
+  for (const { host, port, hostVariable, portVariable } of separateAddresses(env)) {
+    if (port === null || portVariable === null) continue;
+    const address = { host: host.startsWith('/') ? 'localhost' : host, port };
     const to = map(address);
-    if (to === address || portVariable === null) continue;
+    if (to === address) continue;
     moved[portVariable] = String(to.port);
     if (hostVariable !== null) moved[hostVariable] = to.host;
   }
@@ -71,23 +78,32 @@ export function movedCommand(command: string, moves: readonly Move[]): string {
   );
 }
 
+/** Returns the addresses of this machine or of others that a value holds: as a whole, or in URLs within it. */
+export function addressesIn(value: string): readonly Address[] {
+  return [...(/^\w.*[:=]/.test(value) ? [value] : []), ...(value.match(url) ?? [])].flatMap((text) => {
+    const parsed = parseConnectionString(text);
+    return parsed.ok ? parsed.value.addresses : [];
+  });
+}
+
 function movedUrls(text: string, moves: readonly Move[]): string {
   return text.includes('://') ? text.replace(url, (found) => movedConnectionString(found, moves)) : text;
 }
 
+/** PORT and HOST without a prefix are left out, because they say where a process listens. */
 export function separateAddresses(env: EnvironmentVariables): readonly SeparateAddress[] {
-  const names = Object.keys(env).filter((name) => dependencyVariable.test(name) && !isOurs(name));
-  const prefixes = new Set(names.flatMap((name) => /^(.*)(?:HOST|HOSTNAME|SERVER|PORT)$/.exec(name)?.[1] ?? []));
-  return [...prefixes].flatMap((prefix): SeparateAddress | readonly SeparateAddress[] => {
-    const hostVariable = ['HOST', 'HOSTNAME', 'SERVER'].map((word) => prefix + word).find((name) => env[name]) ?? null;
-    const host = hostVariable === null ? 'localhost' : (env[hostVariable] ?? '').toLowerCase();
-    if (!/^(?:[\w.-]+|::1)$/.test(host)) return [];
-    const port = env[`${prefix}PORT`] ?? '';
-    if (/^[1-9]\d{0,4}$/.test(port) && Number(port) < 65_536)
-      return { address: { host, port: Number(port) }, hostVariable, portVariable: `${prefix}PORT` };
+  const pattern = new RegExp(`^(.+?)(?:${hostSuffixes.join('|')}|PORT)$`, 'i');
+  const prefixes = new Set(Object.keys(env).flatMap((name) => (isOurs(name) ? [] : (pattern.exec(name)?.[1] ?? []))));
+  return [...prefixes].flatMap((prefix) => {
+    const variableOf = (suffixes: readonly string[]): string | null =>
+      suffixes.flatMap((suffix) => [prefix + suffix, prefix + suffix.toLowerCase()]).find((name) => env[name]) ?? null;
+    const [hostVariable, portVariable] = [variableOf(hostSuffixes), variableOf(['PORT'])];
+    const host = hostVariable === null ? 'localhost' : (env[hostVariable] ?? '');
+    const port = portVariable === null ? null : Number(/^\d+$/.exec(env[portVariable] ?? '')?.[0] ?? 0);
     // A port such as $CLUSTERCTL_PORT_DB is one of the run.
-    const ports = hostVariable === null || port !== '' ? [] : defaultPorts.find(([name]) => name.test(prefix))?.[1];
-    return (ports ?? []).map((usual) => ({ address: { host, port: usual }, hostVariable, portVariable: null }));
+    const isValid =
+      /^(?:[\w.-]+|::1|\/.*)$/.test(host) && (port === null ? hostVariable !== null : port >= 1 && port <= portMax);
+    return isValid ? { host: host.startsWith('/') ? host : host.toLowerCase(), port, hostVariable, portVariable } : [];
   });
 }
 

@@ -31,6 +31,8 @@ export interface Service
   readonly fileValues: EnvironmentVariables;
   /** Present if its addresses are those that a test has in place of development's. */
   readonly isPrivate?: true;
+  /** Present if no file declares it: a test has called it, or names it in a fault. */
+  readonly isImplicit?: true;
   /** Present if none of its variables is set. It then has no address, and is down. */
   readonly unset?: { readonly message: string; readonly hint: string };
 }

@@ -3,7 +3,6 @@ import type { UndeclaredAddress } from '../observe/model.ts';
 import type { Address, Participant } from '../participant.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import { formatAddress, isLocalhost, isSameAddress } from './connection-string.ts';
-import type { Move } from './moved-addresses.ts';
 import { protocolAtPort } from './protocols.ts';
 import { hasAddress, variablesWith } from './service.ts';
 
@@ -14,29 +13,25 @@ export interface OutsideCall extends Address {
 /** Further addresses are not listed. */
 const listedMax = 20;
 
-/** A call to a private server, whose address is among the `moves`, is listed with the address of development. */
 export function undeclaredAddresses(
   calls: readonly OutsideCall[],
   participants: readonly Participant[],
   specs: readonly Pick<ProcessSpec, 'name' | 'env'>[],
-  moves: readonly Move[] = [],
 ): readonly UndeclaredAddress[] {
   const taken = new Set(participants.flatMap(({ name, entry }) => [name, entry]));
   const listed = new Map<string, UndeclaredAddress>();
   for (const call of calls) {
-    const original = moves.find(({ to }) => isSameAddress(to, call))?.from;
-    const named = original ?? call;
-    const address = formatAddress(isLocalhost(named.host) ? { ...named, host: 'localhost' } : named);
+    const address = formatAddress(isLocalhost(call.host) ? { ...call, host: 'localhost' } : call);
     if (listed.size === listedMax) break;
     if (listed.has(address) || participants.some((participant) => hasAddress(participant, call))) continue;
     const callers = [...new Set(calls.flatMap((other) => (isSameAddress(other, call) ? other.caller : [])))];
     const variables = specs.flatMap(({ name, env }) => (callers.includes(name) ? variablesWith(call, env) : []));
-    const base = protocolAtPort(named.port)?.schemes[0] ?? `port-${named.port}`;
+    const base = protocolAtPort(call.port)?.schemes[0] ?? `port-${call.port}`;
     let name = base;
     for (let number = 2; taken.has(name); number++) name = `${base}-${number}`;
     taken.add(name);
     const declaration = `${name}: ${settingText(address, [...new Set(variables)])}`;
-    listed.set(address, { address, callers, declaration, ...(original && { isPrivate: true }) });
+    listed.set(address, { address, callers, declaration });
   }
   return [...listed.values()];
 }

@@ -112,7 +112,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       (message) => expect.fail(message),
       (name) => calls.add(`${name} missed`),
     );
-    socketName = await tap.open();
+    socketName = await tap.open({ relays: true, guards: false }, async () => ({ type: 'direct' }));
   });
 
   afterEach(() => {

@@ -47,7 +47,7 @@ const excuses: Readonly<Partial<Record<Kind, Readonly<Record<Stage, readonly Exc
 };
 
 export interface ExcuseContext {
-  readonly stalls: Pick<Stalls, 'explain' | 'within'>;
+  readonly stalls: Pick<Stalls, 'explain' | 'within'> & Partial<Pick<Stalls, 'hasAwaitedCopy'>>;
   readonly faults: { readonly timeline: FaultTimeline };
 }
 
@@ -75,12 +75,12 @@ export function excuseMissedProgress<T extends Missed>(
   const { when, detail } = report;
   for (const excuse of kind === null ? [] : (excuses[kind]?.[stage] ?? [])) {
     if (excuse === 'measured-stall') {
-      if (stalledMs !== undefined) return blameMachine(report, stalledMs);
+      if (stalledMs !== undefined) return blameMachine(report, stalledMs, stalls);
       continue;
     }
     if (excuse === 'stall') {
       if (!ignoresStalls && when !== undefined && stalls.explain(when, limitMs))
-        return blameMachine(report, stalls.within(when));
+        return blameMachine(report, stalls.within(when), stalls);
       continue;
     }
     const { timeline } = faults;
@@ -92,8 +92,10 @@ export function excuseMissedProgress<T extends Missed>(
   return report;
 }
 
-function blameMachine<T extends Missed>(report: T, stalledMs: number): T {
-  const why = `the machine stood still for ${durationText(stalledMs)}, which may explain it: run again when it is less busy`;
+function blameMachine<T extends Missed>(report: T, stalledMs: number, { hasAwaitedCopy }: ExcuseContext['stalls']): T {
+  const why = hasAwaitedCopy
+    ? `the test waited for a copy or the machine stood still for ${durationText(stalledMs)}, which may explain it: list the databases in databases of their service`
+    : `the machine stood still for ${durationText(stalledMs)}, which may explain it: run again when it is less busy`;
   return { ...report, outcome: 'inconclusive', code: 'machine-stalled', detail: `${report.detail}; but ${why}` };
 }
 

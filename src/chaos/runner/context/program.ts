@@ -22,6 +22,7 @@ export interface ProgramOptions {
   readonly tag: string;
   /** Whether the shell exits at the first failed command. */
   readonly stopsAtFailure?: boolean;
+  readonly launcher?: readonly string[] | undefined;
 }
 
 export class Program {
@@ -40,7 +41,7 @@ export class Program {
   readonly #clock: Clock;
 
   /** Starts the program in a process group of its own, so that a Ctrl-C in the terminal leaves it to `end`. */
-  constructor({ command, cwd, env, log, tag, stopsAtFailure = false }: ProgramOptions, clock: Clock) {
+  constructor({ command, cwd, env, log, tag, stopsAtFailure = false, launcher }: ProgramOptions, clock: Clock) {
     this.#clock = clock;
     this.command = command;
     this.log = log;
@@ -52,6 +53,7 @@ export class Program {
       cwd,
       env: taggedEnvironment(env, tag),
       stopsAtFailure,
+      launcher,
       stdio: ['ignore', output, output],
     });
     closeSync(output);

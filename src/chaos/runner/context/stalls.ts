@@ -1,6 +1,6 @@
 /**
  * Measures when the machine stood still, by how late a timer of this process fires. A time limit that was missed then says nothing about the
- * application.
+ * application. A wait for a private server counts in the same way.
  */
 import type { Clock, Timer } from '../../../base/ports.ts';
 import type { Span } from '../../result/result.ts';
@@ -21,8 +21,12 @@ export class Stalls {
   /** Null while nothing is measured. */
   #timer: Timer | null = null;
   readonly #clock: Clock;
+  readonly #awaitsCopy: () => boolean;
+  /** Whether some of the stalls were waits for a private server. */
+  hasAwaitedCopy = false;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, awaitsCopy: () => boolean = () => false) {
+    this.#awaitsCopy = awaitsCopy;
     this.#clock = clock;
   }
 
@@ -75,10 +79,13 @@ export class Stalls {
 
   #tick(): void {
     if (this.#timer === null) return;
-    const [dueMs, nowMs] = [this.#tickedMs + tickMs, this.#clock.monotonicMs()];
+    const [awaitsCopy, nowMs] = [this.#awaitsCopy(), this.#clock.monotonicMs()];
+    const fromMs = awaitsCopy ? this.#tickedMs : this.#tickedMs + tickMs;
     this.#tickedMs = nowMs;
-    if (nowMs - dueMs <= lateMs) return;
-    this.#spans.push({ fromMs: dueMs, toMs: nowMs });
-    this.#totalMs += nowMs - dueMs;
+    if (!awaitsCopy && nowMs - fromMs <= lateMs) return;
+    this.hasAwaitedCopy ||= awaitsCopy;
+    const continued = this.#spans.at(-1)?.toMs === fromMs ? this.#spans.pop() : undefined;
+    this.#spans.push({ fromMs: continued?.fromMs ?? fromMs, toMs: nowMs });
+    this.#totalMs += nowMs - fromMs;
   }
 }

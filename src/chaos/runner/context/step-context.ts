@@ -101,7 +101,7 @@ export class StepContext {
   constructor(options: StepContextOptions) {
     this.run = options.run;
     this.clock = options.clock;
-    this.stalls = new Stalls(this.clock);
+    this.stalls = new Stalls(this.clock, () => options.run.awaitsCopy);
     this.idleGate = new IdleGate(this.clock);
     this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
     this.ports = new ListeningPorts(
@@ -291,6 +291,7 @@ export class StepContext {
         log: join(logs, `${name}.log`),
         tag,
         stopsAtFailure: place === undefined,
+        launcher: run.commandLauncher,
       },
       this.clock,
     );

@@ -223,6 +223,7 @@ function startClient(
       tag,
     ),
     stdio: ['pipe', 'pipe', errors],
+    launcher: way.launcher === undefined ? run.commandLauncher : undefined,
     args: way.launcher === undefined ? [] : ['sh', ...way.launcher, '/bin/sh', 'sh', '-c', command],
   });
   closeSync(errors);

@@ -7,6 +7,7 @@ import { withNestedFaults } from '../../../faults/planning/parse.ts';
 import { type Injection, isInjection } from '../../../faults/table.ts';
 import type { RemoteOptions, RunOptions } from '../../../run/options.ts';
 import type { Formation } from '../../../supervisor/formation.ts';
+import { isLocalhost } from '../../../supervisor/services/connection-string.ts';
 import type { RemotePlan, Scenario, Step } from '../../scenario/scenario.ts';
 
 const membersDefault = 3;
@@ -49,8 +50,18 @@ export function runOptionsOf(scenario: Scenario, file: string, flags: ClusterFla
     plannedFaults: faultsIn([...setup, ...steps]),
     ...(scenario.listsFileCalls && { disks: true }),
     notData: scenario.explore.notData.map((path) => resolve(cwd, path)),
+    toleratedAddresses: localAddressesAmong([...scenario.explore.except, ...scenario.explore.notData]),
+    unfaultedAddresses: localAddressesAmong(scenario.explore.except),
     application: app === null ? null : { ...app, cwd },
   };
+}
+
+/** Returns the entries that are addresses. The usual names of this machine become `localhost`. */
+function localAddressesAmong(entries: readonly string[]): readonly string[] {
+  return entries.flatMap((entry) => {
+    const [, host = '', port] = /^\[?(\S+?)\]?:(\d+)$/.exec(entry) ?? [];
+    return port === undefined ? [] : isLocalhost(host) ? `localhost:${port}` : entry;
+  });
 }
 
 /** Returns the folder in which the commands of a scenario run. */

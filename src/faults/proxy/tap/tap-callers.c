@@ -55,6 +55,8 @@ void restore_user(void) {
 
 pid_t process_of(pid_t thread) { return status_of(thread, "\nTgid:", 10); }
 
+pid_t parent_of(pid_t thread) { return status_of(thread, "\nPPid:", 10); }
+
 static ino_t inode_at(const char *path) {
   struct stat file;
   return stat(path, &file) == 0 ? file.st_ino : 0;

@@ -11,6 +11,7 @@ void restore_user(void);
 
 /* Returns the id of the thread's process, or -1. */
 pid_t process_of(pid_t thread);
+pid_t parent_of(pid_t thread);
 
 /* Returns the inode of an open file, or 0. */
 ino_t inode_of(pid_t thread, int descriptor);

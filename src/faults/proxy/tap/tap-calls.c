@@ -4,7 +4,7 @@
 /* IPPROTO_MPTCP, which old headers lack. Go listens with it. */
 enum { MPTCP = 262 };
 
-int calls, loans = -1;
+int loans = -1;
 /* The socket of the call that is being answered, and that of the last call whose caller has missed its EINPROGRESS. */
 static ino_t answering, unanswered;
 
@@ -62,8 +62,12 @@ static int begin_connection(int own, Address *to) {
 /* Changes the port to the one that the relay names, or for a refusal to 0, where nothing can listen. Returns false if it stays. */
 static bool reroute(Address *to) {
   int port = route(to);
-  if (port != DIRECT) to->v4.sin_port = htons(port == REFUSE ? 0 : port); /* The port has the same place in both families. */
-  return port != DIRECT;
+  if (port == DIRECT) return false;
+  to->v4.sin_port = htons(port == REFUSE ? 0 : port & ~STAND_IN); /* The port has the same place in both families. */
+  if (port == REFUSE || !(port & STAND_IN)) return true;
+  if (to->any.sa_family == AF_INET6) inet_pton(AF_INET6, "::ffff:127.0.0.1", &to->v6.sin6_addr);
+  else set_loopback(host_of(to));
+  return true;
 }
 
 /* False if the caller was interrupted or has died. Its pid may then be another's. */
@@ -97,7 +101,7 @@ static int connect_unreachable(Address *to) {
   for (int reading = 0; reading < 2; reading++)
     if (has_peer(answering, to->any.sa_family)) return CONTINUE;
   int port = route(to);
-  return port == DIRECT ? CONTINUE : port == REFUSE ? -ECONNREFUSED : report_missed();
+  return port == DIRECT ? CONTINUE : port == REFUSE || (port & STAND_IN) ? -ECONNREFUSED : report_missed();
 }
 
 /* The kernel takes 0.0.0.0 for the address to which the socket is bound, or else, like ::, for loopback. `own` may be -1. */
@@ -107,13 +111,23 @@ static void resolve_any(int own, Host host) {
   if (is_any(host)) set_loopback(host);
 }
 
+/* Connects a unix socket to the path that the relay names. One that cannot be borrowed is refused. */
+static int redirect_unix(struct seccomp_notif *call) {
+  struct sockaddr_un to;
+  int answer = route_unix(call, &to);
+  if (answer == DIRECT) return CONTINUE;
+  int own = answer == REFUSE ? -1 : borrow(process_of(call->pid), call->data.args[0]);
+  if (own < 0) return -ECONNREFUSED;
+  /* A restarted call finds its socket connected. */
+  int result = !is_waiting(call) || connect(own, (struct sockaddr *)&to, sizeof to) == 0 || errno == EISCONN ? 0 : -errno;
+  close(own);
+  return result;
+}
+
 /* Carries out connect() in the caller's place. Returns 0, a negative errno, or CONTINUE. */
 static int redirect(struct seccomp_notif *call, const Shared *shared, Address *to) {
   answering = inspect(call, shared, to);
-  if (answering == 0) {
-    report_unix_socket(call);
-    return CONTINUE;
-  }
+  if (answering == 0) return redirect_unix(call);
   if (answering == unanswered) {
     unanswered = 0;
     return -EINPROGRESS;
@@ -149,13 +163,6 @@ static int handle_listen(struct seccomp_notif *call) {
   return CONTINUE;
 }
 
-/* Returns the caller's new descriptor for the socket, or a negative errno. */
-int give_socket(struct seccomp_notif *call, int own, int flags) {
-  struct seccomp_notif_addfd given = {.id = call->id, .srcfd = own, .newfd_flags = flags & SOCK_CLOEXEC};
-  int result = ioctl(calls, SECCOMP_IOCTL_NOTIF_ADDFD, &given);
-  return result < 0 ? -errno : result;
-}
-
 /*
  * Carries out socket(): for TCP in order to share it, and for UDP during a cut, so that not even the first datagram crosses. Returns a
  * descriptor, a negative errno, or CONTINUE.
@@ -175,6 +182,7 @@ static int handle_socket(struct seccomp_notif *call) {
 }
 
 static int handle_call(struct seccomp_notif *call) {
+  if (is_joining(call)) return admit_inner(call);
   if (call->data.nr == SYS_bind) {
     release_closed(true); /* A closed socket must not keep its port. */
     return CONTINUE;
@@ -190,7 +198,7 @@ static int handle_call(struct seccomp_notif *call) {
 
 void answer_call(void) {
   struct seccomp_notif call = {0};
-  if (ioctl(calls, SECCOMP_IOCTL_NOTIF_RECV, &call) < 0) return; /* A signal has interrupted it. */
+  if (!receive_call(&call) || pass_to_inner(&call)) return;
   int result = handle_call(&call);
   struct seccomp_notif_resp answer = {.id = call.id};
   if (result == CONTINUE) answer.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;

@@ -43,13 +43,31 @@ static int install_filter(void) {
   /* From Linux 5.19 on, signals can be kept from interrupting a call that is being answered. Go sends itself many. */
   int listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, &program);
   if (listener < 0 && errno == EINVAL) listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &program);
-  if (listener < 0)
-    fail(errno == EBUSY ? "another tap, a sandbox or WSL's mirrored networking already intercepts system calls" : "seccomp");
+  if (listener < 0) fail(errno == EBUSY ? "a sandbox or WSL's mirrored networking already intercepts system calls" : "seccomp");
   return listener;
 }
 
-/* Like fork(), but the child is filtered, and leads a session that takes over the terminal. Sets `calls` in the parent. */
-pid_t fork_filtered(bool has_terminal) {
+static void enter(Session session) {
+  if (session == SAME_SESSION) return;
+  if (setsid() < 0 || (session == NEW_SESSION_WITH_TERMINAL && ioctl(0, TIOCSCTTY, 0) < 0)) fail("a session for the command");
+}
+
+/* The child is filtered already, by the outer launcher. Returns once it has its session, as `fork_filtered` does. */
+static pid_t fork_nested(Session session) {
+  int entered[2];
+  if (pipe2(entered, O_CLOEXEC) < 0) fail("pipe");
+  pid_t child = fork();
+  if (child < 0) fail("fork");
+  if (child == 0) enter(session);
+  close(entered[1]);
+  if (child > 0) (void)!read(entered[0], &(char){0}, 1);
+  close(entered[0]);
+  return child;
+}
+
+/* Like fork(), but the child is filtered. Sets `arrivals` and `calls` in the parent. */
+pid_t fork_filtered(Session session) {
+  if (join_outer()) return fork_nested(session);
   int pair[2];
   _Alignas(struct cmsghdr) char space[CMSG_SPACE(sizeof(int))] = {0};
   struct msghdr message = {
@@ -59,7 +77,7 @@ pid_t fork_filtered(bool has_terminal) {
   pid_t child = fork();
   if (child < 0) fail("fork");
   if (child == 0) {
-    if (setsid() < 0 || (has_terminal && ioctl(0, TIOCSCTTY, 0) < 0)) fail("a session for the command");
+    enter(session);
     *header = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
     calls = install_filter();
     memcpy(CMSG_DATA(header), &calls, sizeof(int));
@@ -70,6 +88,7 @@ pid_t fork_filtered(bool has_terminal) {
   close(pair[1]);
   if (recvmsg(pair[0], &message, 0) != 1) _exit(126); /* The child has said why. */
   memcpy(&calls, CMSG_DATA(header), sizeof(int));
+  arrivals = calls;
   close(pair[0]);
   return child;
 }

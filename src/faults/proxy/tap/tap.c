@@ -2,9 +2,10 @@
  * The tap's launcher runs a command, and sends its TCP connections to other processes of the run through the relay. It needs Linux 5.9, and
  * no privileges.
  *
- *   tap SOCKET LIBRARY NAME FILE ARGV0 [ARG...]   runs FILE as the process NAME, with tap-retry.c preloaded from the path LIBRARY; the
- * relay listens at the abstract unix socket SOCKET tap --check                                   prints "borrows" or "shares" (see
- * tap-sockets.c), or fails and says what the kernel refuses
+ * `tap [--same-session] [--guards] SOCKET LIBRARY NAME FILE ARGV0 [ARG...]` runs FILE as the process NAME, with tap-retry.c preloaded from
+ * the path LIBRARY. The relay listens at the abstract unix socket SOCKET. See `guards` and `Session` in tap.h for the options.
+ *
+ * `tap --check` prints "borrows" or "shares" (see tap-sockets.c), or fails and says what the kernel refuses.
  *
  * A seccomp filter stops each connect() of the command and its descendants, and each socket() for UDP: see seccomp_unotify(2). The command
  * leads a session of its own, so signals, pauses and limits reach it as they would without the launcher, and never reach the launcher.
@@ -35,12 +36,12 @@ static int check(void) {
   getsockname(server, &address.any, &(socklen_t){sizeof address});
   errno = ENOSYS;
   if (listener_at(&address, 0) == 0) fail("sock_diag");
-  pid_t child = fork_filtered(false);
+  pid_t child = fork_filtered(NEW_SESSION);
   if (child == 0) _exit(connect(socket(AF_INET, SOCK_STREAM, 0), &address.any, sizeof address) < 0);
   struct seccomp_notif call = {0};
-  struct pollfd wait = {.fd = calls, .events = POLLIN};
+  struct pollfd wait = {.fd = arrivals, .events = POLLIN};
   errno = ENOSYS;
-  if (poll(&wait, 1, 10000) < 1 || wait.revents != POLLIN || ioctl(calls, SECCOMP_IOCTL_NOTIF_RECV, &call) < 0) fail("seccomp");
+  if (poll(&wait, 1, 10000) < 1 || wait.revents != POLLIN || !receive_call(&call)) fail("seccomp");
   if (inspect(&call, NULL, &seen) == 0) fail("looking into a child process");
   if (give_socket(&call, server, 0) < 0) fail("SECCOMP_IOCTL_NOTIF_ADDFD");
   puts(can_borrow_all() ? "borrows" : "shares");
@@ -65,7 +66,7 @@ static int serve(pid_t command, int report) {
   if (loans >= 0) dprintf(orders, "shares\n");
   take_order(); /* The process may be starting behind a cut. */
   for (;;) {
-    struct pollfd waits[] = {{calls, POLLIN, 0}, {orders, POLLIN, 0}, {exits, POLLIN, 0}, {loans, POLLIN, 0}};
+    struct pollfd waits[] = {{arrivals, POLLIN, 0}, {orders, POLLIN, 0}, {exits, POLLIN, 0}, {loans, POLLIN, 0}};
     if (poll(waits, 4, release_closed(false)) < 0) continue;
     if (waits[3].revents != 0) receive_loans(loans);
     if (waits[1].revents != 0) take_order();
@@ -118,10 +119,20 @@ static int end_like(int status) {
   return 128 + WTERMSIG(status);
 }
 
+/* Removes the first argument if it is this option. */
+static bool take_option(const char *option, int *count, char ***words) {
+  if (*count < 2 || strcmp((*words)[1], option) != 0) return false;
+  --*count;
+  ++*words;
+  return true;
+}
+
 int main(int count, char **words) {
+  bool keeps_session = take_option("--same-session", &count, &words);
+  guards = take_option("--guards", &count, &words);
   bool is_check = count == 2 && strcmp(words[1], "--check") == 0;
   if (!is_check && count < 6) {
-    dprintf(2, "usage: tap SOCKET LIBRARY NAME FILE ARGV0 [ARG...]\n");
+    dprintf(2, "usage: tap [--same-session] [--guards] SOCKET LIBRARY NAME FILE ARGV0 [ARG...]\n");
     return 2;
   }
   sigset_t all, before;
@@ -132,7 +143,7 @@ int main(int count, char **words) {
   diagnostics = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
   if (diagnostics < 0) fail("sock_diag");
   if (is_check) return check();
-  bool has_terminal = ioctl(0, TIOCNOTTY) == 0;
+  Session session = keeps_session ? SAME_SESSION : ioctl(0, TIOCNOTTY) == 0 ? NEW_SESSION_WITH_TERMINAL : NEW_SESSION;
   int report[2];
   if (pipe2(report, O_CLOEXEC) < 0) fail("pipe");
   pid_t second = fork();
@@ -141,11 +152,11 @@ int main(int count, char **words) {
   if (second > 0) return end_like(await_command(second, report[0]));
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   if (!can_borrow_all() && (loans = open_loans(relay_name)) < 0) fail("a socket for loans");
-  pid_t command = fork_filtered(has_terminal);
+  pid_t command = fork_filtered(session);
   if (command == 0) {
     preload(words[2]);
     sigprocmask(SIG_SETMASK, &before, NULL);
-    execv(words[4], words + 5);
+    execvp(words[4], words + 5);
     fail(words[4]);
   }
   take_name(command);

@@ -18,6 +18,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/un.h>
@@ -63,27 +64,41 @@ unsigned listener_at(Address *to, int choice);
 int choose_source(Address *to, unsigned *listener);
 
 /* tap-relay.c */
-/* The relay answers with one of these, or with the port to connect to instead. */
-enum { DIRECT = 0, REFUSE = -1 };
+/*
+ * The relay answers with one of these, or with the port to connect to instead. A port with the bit STAND_IN is one of 127.0.0.1, and takes
+ * the place of a server that the caller must never reach.
+ */
+enum { DIRECT = 0, REFUSE = -1, STAND_IN = 1 << 16 };
 extern const char *relay_name, *own_name;
+/* Whether the relay also decides about unix sockets, and no call is made without it. */
+extern bool guards;
 /* The connection on which the launcher is told of cuts. */
 extern int orders;
 void warn(const char *why);
 ssize_t read_memory(pid_t thread, uint64_t address, void *buffer, size_t size);
 int connect_to_relay(void);
 int route(Address *to);
-void report_unix_socket(struct seccomp_notif *call);
+int route_unix(struct seccomp_notif *call, struct sockaddr_un *to);
 int report_missed(void);
 
+/* tap-nesting.c */
+/* Where stopped calls arrive, and where they are answered. They differ under an outer launcher. */
+extern int arrivals, calls;
+bool join_outer(void);
+bool receive_call(struct seccomp_notif *call);
+bool is_joining(struct seccomp_notif *call);
+int admit_inner(struct seccomp_notif *call);
+bool pass_to_inner(struct seccomp_notif *call);
+int give_socket(struct seccomp_notif *call, int own, int flags);
+
 /* tap-calls.c */
-/* Where stopped calls arrive. */
-extern int calls;
 /* Where the library sends sockets, or -1 if pidfd_getfd reaches all of them. */
 extern int loans;
 ino_t inspect(struct seccomp_notif *call, const Shared *shared, Address *to);
 bool can_borrow_all(void);
-int give_socket(struct seccomp_notif *call, int own, int flags);
 void answer_call(void);
 
 /* tap-filter.c */
-pid_t fork_filtered(bool has_terminal);
+/* How the command begins: in the session of the launcher, or in one of its own, which may take over the terminal. */
+typedef enum { SAME_SESSION, NEW_SESSION, NEW_SESSION_WITH_TERMINAL } Session;
+pid_t fork_filtered(Session session);

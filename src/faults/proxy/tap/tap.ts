@@ -1,22 +1,30 @@
 /**
  * Routes connections through the proxy without changing addresses. Processes run under the launcher in `tap.c`, which
  * sends a request here before each local connection. If the server belongs to the run or is a declared service, the
- * response is a relay port reserved for this caller.
+ * response is a relay port reserved for this caller. In a test, a call to any other server first needs a verdict of the guard.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
 import { listeningAmong } from '../../../base/system/proc-net.ts';
 import { messageOf } from '../../../base/thrown.ts';
-import type { Address } from '../../../supervisor/participant.ts';
-import { isSameAddress } from '../../../supervisor/services/connection-string.ts';
+import { type Address, unrelayedCaller } from '../../../supervisor/participant.ts';
+import type { Target } from '../../../supervisor/ports/quiet-check.ts';
 import { connectionError, isOfThisMachine } from '../../../supervisor/services/network.ts';
 import { hasAddress } from '../../../supervisor/services/service.ts';
 import type { OutsideCall } from '../../../supervisor/services/undeclared.ts';
 import type { LinkRule } from '../../model/link-backend.ts';
 import { isRefused } from '../link-policy.ts';
 import { type Call, type LinkProxy, socketOptions } from '../proxy.ts';
+import type { CallJudge, CallVerdict } from './call-judge.ts';
 import { Launchers } from './launchers.ts';
+
+export interface TapOptions {
+  /** Whether the relay carries the calls to processes and services. */
+  readonly relays: boolean;
+  /** Whether the calls to servers outside the run need a verdict. */
+  readonly guards: boolean;
+}
 
 interface Request extends Address {
   /** The inode of the socket that listens there, or 0 if none does. */
@@ -44,6 +52,8 @@ interface Listener {
 /** The responses other than a port. */
 const direct = 0;
 const refuse = -1;
+/** The bit of a port that belongs to a stand-in. */
+const standIn = 1 << 16;
 /** The name fills `sun_path`, because some versions of Node pad a shorter one with zeros, and others do not. */
 const socketNameBytes = 107;
 /** A launcher whose request is longer loses its connection. */
@@ -68,6 +78,10 @@ export class Tap {
   /** A client may dial these, because `getpeername()` shows them. Closed ports stay: a request can race a close. */
   readonly #relayPorts = new Set<number>();
   readonly #outsideCalls = new Map<string, OutsideCall>();
+  /** By the caller, the target and the inode of its listener. */
+  readonly #verdicts = new Map<string, CallVerdict>();
+  #relays = true;
+  #judge: CallJudge | null = null;
 
   /** `onFailed` is called when a connection cannot be relayed. See `Launchers` for `onMissed`. */
   constructor(
@@ -89,7 +103,9 @@ export class Tap {
   }
 
   /** Resolves to the name of the socket that launchers connect to. Rejects if it cannot listen. */
-  async open(): Promise<string> {
+  async open({ relays, guards }: TapOptions, judge: CallJudge): Promise<string> {
+    this.#relays = relays;
+    this.#judge = guards ? judge : null;
     await once(this.#server.listen(`\0${this.#socketName}`), 'listening');
     this.#server.on('error', (error) => this.#onFailed(`the tap cannot accept a process: ${messageOf(error)}`));
     return this.#socketName;
@@ -100,7 +116,12 @@ export class Tap {
     return this.launchers.setCuts(rules.filter(({ cut, isRelayed }) => cut && isRelayed));
   }
 
-  /** Processes that still run connect directly from then on. */
+  /** Call this when the files of the run have been read again. */
+  forgetVerdicts(): void {
+    this.#verdicts.clear();
+  }
+
+  /** Processes that still run connect directly from then on, or not at all if the tap guards. */
   close(): void {
     this.#server.close();
     for (const launcher of this.#sockets) launcher.destroy();
@@ -129,8 +150,11 @@ export class Tap {
     launcher.on('close', () => this.#sockets.delete(launcher)).on('error', () => {});
     let read = (line: string): void => {
       const [, pid, name] = /^launcher (\d{1,9}) (.+)$/.exec(line) ?? [];
+      const [, inode, caller = '', path] = /^path (\d{1,20}) ([^\t]+)\t(.+)$/s.exec(line) ?? [];
       const request = parseRequest(line);
       if (name !== undefined) read = this.launchers.add(name, Number(pid), launcher);
+      else if (path !== undefined)
+        void this.#verdictOf(caller, { path }, Number(inode)).then((verdict) => launcher.write(pathResponse(verdict)));
       else if (request === null) launcher.destroy();
       else void this.#route(request).then((answer) => launcher.write(int32(answer)));
     };
@@ -144,15 +168,20 @@ export class Tap {
   }
 
   async #route(request: Request): Promise<number> {
-    const redirect = this.#proxy.redirects.find(({ from }) => isSameAddress(from, request));
-    if (redirect !== undefined) return this.#redirect(request, redirect.to);
     const { caller, host, port, inode } = request;
-    const service = this.#proxy.services.find((candidate) => hasAddress(candidate, request));
     const container = this.#proxy.published.find(({ addresses }) => addresses.some((own) => leadsTo(request, own)));
-    const server = service?.name ?? (await this.#serverAt(request)) ?? container?.name ?? null;
+    const owner = await this.#serverAt(request);
+    const isOfRun = owner !== null || container !== undefined || this.#relayPorts.has(port);
+    const verdict = isOfRun ? null : await this.#verdictOf(caller, { host, port }, inode);
+    if (verdict?.type === 'port') return this.#toStandIn(request, verdict.port, verdict.service);
+    if (verdict !== null && verdict.type !== 'direct') return refuse;
+    if (caller === unrelayedCaller) return direct;
+
+    const service = this.#proxy.services.find((candidate) => hasAddress(candidate, request));
+    const server = service?.name ?? owner ?? container?.name ?? null;
     if (server === null && inode !== 0 && !this.#relayPorts.has(port))
       remember(this.#outsideCalls, `${caller} ${host} ${port}`, { caller, host, port });
-    if (server === null || server === caller) return direct;
+    if (!this.#relays || server === null || server === caller || server === unrelayedCaller) return direct;
     const call = { caller, server };
     if (!this.#admits(call)) return refuse;
     // Docker can publish a port by firewall rules alone, without a listening socket.
@@ -162,18 +191,23 @@ export class Tap {
     return isRefused(this.#proxy.rulesOf(call), isUp) ? direct : this.#portFor(call, request, { host, port });
   }
 
+  /** A verdict holds as long as the same socket listens. `inode` is 0 if none does. */
+  async #verdictOf(caller: string, target: Target, inode: number): Promise<CallVerdict> {
+    if (this.#judge === null) return { type: 'direct' };
+    const key = JSON.stringify([caller, target, inode]);
+    const verdict = this.#verdicts.get(key) ?? (await this.#judge(caller, target));
+    if (inode !== 0 && verdict.type !== 'refuse') remember(this.#verdicts, key, verdict);
+    return verdict;
+  }
+
   /** Never responds with `direct`, which would reach development. */
-  async #redirect(request: Request, to: Address | null): Promise<number> {
+  async #toStandIn(request: Request, port: number, service: string | null): Promise<number> {
     const { caller } = request;
-    const service = to === null ? undefined : this.#proxy.services.find((candidate) => hasAddress(candidate, to));
-    if (to === null || service === undefined) {
-      const { host, port } = to ?? request;
-      remember(this.#outsideCalls, `${caller} ${host} ${port}`, { caller, host, port });
-      // The launcher changes only the port. A client that has tried ::1 for localhost goes on to 127.0.0.1.
-      return to?.host === request.host ? to.port : refuse;
-    }
-    const call = { caller, server: service.name };
-    return this.#admits(call) ? this.#portFor(call, { ...request, sourcePort: 0 }, to) : refuse;
+    if (!this.#relays || service === null || caller === unrelayedCaller) return port | standIn;
+    const call = { caller, server: service };
+    const to = { host: '127.0.0.1', port };
+    const relayPort = this.#admits(call) ? await this.#portFor(call, { ...request, ...to, sourcePort: 0 }, to) : refuse;
+    return relayPort === refuse ? refuse : relayPort | standIn;
   }
 
   /** Counts an attempt that a fault hits. Returns false if the fault refuses it. */
@@ -253,6 +287,11 @@ function parseRequest(line: string): Request | null {
   const [, host = '', port, inode, source, caller] = /^(\S+) (\d{1,5}) (\d{1,10}) (\d{1,5}) (.+)$/.exec(line) ?? [];
   if (caller === undefined || isIP(host) === 0 || Math.max(Number(port), Number(source)) > 65_535) return null;
   return { host, port: Number(port), inode: Number(inode), sourcePort: Number(source), caller };
+}
+
+function pathResponse(verdict: CallVerdict): Buffer {
+  if (verdict.type !== 'path') return int32(verdict.type === 'direct' ? direct : refuse);
+  return Buffer.concat([int32(Buffer.byteLength(verdict.path)), Buffer.from(verdict.path)]);
 }
 
 function portOf(server: Server): number {

@@ -1,0 +1,79 @@
+/** The messages with which a connection to PostgreSQL begins, and the statements about whole databases. Pure. */
+
+export const requestCodes = { cancel: 80_877_102, ssl: 80_877_103, gss: 80_877_104 } as const;
+export const sslRequest = message('', int32(requestCodes.ssl));
+export const authenticationCodes = { ok: 0, password: 3 } as const;
+
+/** No server knows this setting. So development refuses a login that has it in PGOPTIONS, whereas the frontend removes it. */
+export const guardSetting = 'clusterctl_test_must_use_pghost_and_pgport';
+export const guardOption = `-c ${guardSetting}=on`;
+
+export interface Startup {
+  readonly user: string;
+  readonly database: string;
+  /** The message for the private server. */
+  readonly bytes: Buffer;
+}
+
+export interface ServerError {
+  /** The SQLSTATE. */
+  readonly code: string;
+  readonly message: string;
+}
+
+export interface DatabaseStatement {
+  readonly verb: 'create' | 'drop' | 'alter';
+  readonly name: string;
+  /** The template of `create`, or the new name of `alter`. */
+  readonly other: string | null;
+}
+
+export function int32(value: number): Buffer {
+  const bytes = Buffer.alloc(4);
+  bytes.writeInt32BE(value);
+  return bytes;
+}
+
+/** The first message of a connection has no type. */
+export function message(type: string, body: Buffer | string): Buffer {
+  return Buffer.concat([Buffer.from(type), int32(Buffer.byteLength(body) + 4), Buffer.from(body)]);
+}
+
+export function fatalError({ code, message: text }: ServerError): Buffer {
+  return message('E', `SFATAL\0VFATAL\0C${code}\0M${text.replaceAll('\0', '')}\0\0`);
+}
+
+/** `body` begins with the version of the protocol. */
+export function parseStartup(body: Buffer): Startup {
+  const pairs = [...body.toString('latin1', 4).matchAll(/([^\0]+)\0([^\0]*)\0/g)];
+  const fields = new Map(pairs.map(([, name = '', value = '']) => [name, value]));
+  const text = (name: string): string => Buffer.from(fields.get(name) ?? '', 'latin1').toString();
+  const options = fields.get('options');
+  if (options !== undefined) fields.set('options', options.replaceAll(guardOption, ''));
+  const rest = Buffer.from(`${[...fields].flat().join('\0')}\0\0`, 'latin1');
+  const bytes = message('', Buffer.concat([body.subarray(0, 4), rest]));
+  return { user: text('user'), database: text('database') || text('user'), bytes };
+}
+
+const gap = String.raw`(?:\s|--[^\n]*\n|/\*(?:(?!\*/)[^])*\*/)`;
+const identifier = String.raw`"(?:[^"]|"")+"|'[^']+'|[\w$\u0080-\uffff]+`;
+const statement = new RegExp(
+  `^${gap}*(create|drop|alter)${gap}+database${gap}*(?:if${gap}+exists${gap}*)?(${identifier})([^]*)`,
+  'i',
+);
+const otherName = new RegExp(String.raw`\b(?:template\b\s*=?|rename\s+to\b)\s*(${identifier})`, 'i');
+
+/** Reads the first statement only, because CREATE and DROP DATABASE must stand alone. */
+export function databaseStatement(sql: string): DatabaseStatement | null {
+  const [, word, name, rest = ''] = statement.exec(sql) ?? [];
+  const verb = (['create', 'drop', 'alter'] as const).find((one) => one === word?.toLowerCase());
+  if (verb === undefined || name === undefined) return null;
+  const [, other] = otherName.exec(rest) ?? [];
+  return { verb, name: unquoted(name), other: other === undefined ? null : unquoted(other) };
+}
+
+function unquoted(name: string): string {
+  return /^["']/.test(name)
+    ? name.slice(1, -1).replaceAll('""', '"')
+    : name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+}

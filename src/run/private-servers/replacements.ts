@@ -1,0 +1,260 @@
+/** Replaces the servers that the variables of a test name: with a stand-in if they are up, and with a closed port if they are down. */
+import { existsSync } from 'node:fs';
+import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { realPath } from '../../supervisor/control/path.ts';
+import type { Address } from '../../supervisor/participant.ts';
+import { releasePort } from '../../supervisor/ports/claims.ts';
+import { usesContainers } from '../../supervisor/ready/container-command.ts';
+import { isLocalhost } from '../../supervisor/services/connection-string.ts';
+import type { Move, SocketMove } from '../../supervisor/services/moved-addresses.ts';
+import { isStore, mail, protocolAtPort } from '../../supervisor/services/protocols.ts';
+import { CallGuard, type Judgement } from './call-guard.ts';
+import { claimFreePort } from './free-port.ts';
+import type { ServerKind } from './kind.ts';
+import { kindOf, kinds } from './kinds.ts';
+import type { Leading } from './leading.ts';
+import { storeProcesses } from './listeners.ts';
+import {
+  describeServer,
+  keyOf,
+  namedProtocol,
+  type OutsideServer,
+  searchedEnvironments,
+  serversIn,
+  variablesOf,
+} from './named-servers.ts';
+import type { RefusedServer } from './refusals.ts';
+import { sharedServers } from './shared-servers.ts';
+import { type Substitute, type SubstituteContext, Substitutes } from './substitutes.ts';
+import {
+  defaultPortOf,
+  defaultServer,
+  isTakenOver,
+  localServers,
+  runsOwnServer,
+  sharedBrokerHints,
+  treatmentOf,
+} from './survey.ts';
+
+/** Whose calls the tap judges, and whether it can redirect a unix socket. */
+export type TapCoverage = Readonly<Record<'processes' | 'commands' | 'sockets', boolean>>;
+
+export interface Audience {
+  readonly isTapped: boolean;
+  readonly isProcess: boolean;
+  /** Whether development may be made to refuse its logins. */
+  readonly isGuarded: boolean;
+  readonly tap: TapCoverage;
+}
+
+interface Replacement {
+  /** The server as the files name it. */
+  readonly server: OutsideServer;
+  readonly substitute: Substitute;
+  /** Who needs it in the variables: everybody, everybody without the tap, or only such a process. */
+  readonly scope: 'all' | 'untapped' | 'process';
+}
+
+export class Replacements {
+  readonly guard: CallGuard;
+  readonly substitutes: Substitutes;
+  /** Whether an outside store was running when the files were read. */
+  hasStore = false;
+  readonly #context: Omit<SubstituteContext, 'guard'>;
+  /** By the key of the server. A reload may add others. */
+  readonly #replaced = new Map<string, Replacement>();
+  readonly #closed = new Map<string, Move & { readonly server: OutsideServer }>();
+  /** The kinds of which the test may use a server that is not private. */
+  #unguarded: readonly ServerKind[] = [];
+
+  constructor(context: Omit<SubstituteContext, 'guard'>) {
+    this.#context = context;
+    this.guard = new CallGuard(context.listeners);
+    this.substitutes = new Substitutes({ ...context, guard: this.guard });
+  }
+
+  get closed(): readonly Move[] {
+    return [...this.#closed.values()];
+  }
+
+  /** Resolves to the servers that refuse the test. `work` says what is made for the others. */
+  async provide(
+    named: readonly OutsideServer[],
+    tap: TapCoverage,
+    work: 'nothing' | 'dumps' | 'servers',
+  ): Promise<readonly RefusedServer[]> {
+    const plan = this.#context.plan();
+    const [local, shared] = await Promise.all([localServers(named), sharedServers(plan, named)]);
+    this.guard.settings = {
+      named: local,
+      shared: new Set([...shared].map((key) => (key.startsWith('/') ? realPath(key) : key))),
+      tolerated: new Set(plan.options.toleratedAddresses),
+      isTakenOver: (address, serverClass) => isTakenOver(address, serverClass, plan),
+    };
+    const isShared = (server: OutsideServer): boolean => shared.has(keyOf(server));
+    const added = local.filter(
+      (server) => !isShared(server) && !this.#replaced.has(keyOf(server)) && !this.#closed.has(keyOf(server)),
+    );
+    const refused = (await Promise.all(added.map((server) => this.#replace(server, tap)))).flat();
+    await this.#replaceUnnamed(tap, shared);
+    const usable = named.filter((server) => isShared(server) || !local.includes(server));
+    this.#unguarded = kinds.filter(
+      (kind) =>
+        usable.some(
+          (server) =>
+            kindOf(namedProtocol(server) ?? protocolAtPort(server.address?.port ?? 0)) === kind ||
+            namedProtocol(server) === undefined,
+        ) ||
+        (plan.config.testHosts ?? []).length > 0 ||
+        plan.planned.specs.some(({ command }) => usesContainers(command)),
+    );
+    const { oldPorts } = this.#context.listeners;
+    this.hasStore ||=
+      [...this.#replaced.values()].some(({ scope }) => scope !== 'process') ||
+      [...oldPorts].some((port) => isStore(protocolAtPort(port))) ||
+      storeProcesses().length > 0;
+    if (refused.length > 0 || work === 'nothing') return refused;
+
+    const prepared = (await Promise.all(added.map((server) => this.#prepare(server, work)))).flat();
+    const copied = this.substitutes.all.find(
+      ({ kind, server }) => kind !== undefined && !kind.startsEmpty && server.mentions.length > 0,
+    );
+    for (const hint of copied === undefined ? [] : sharedBrokerHints(named.filter(isShared), copied.server))
+      this.#context.report(hint);
+    return prepared;
+  }
+
+  /** Resolves to where this caller finds the stand-ins. Without the tap, its addresses are those of the relay, if there is one. */
+  async leadingOf(caller: string, { isTapped, isProcess, isGuarded, tap }: Audience): Promise<Leading> {
+    const plan = this.#context.plan();
+    const seesSockets = isTapped && tap.sockets;
+    const replaced = [...this.#replaced.values()].filter(
+      ({ scope }) => scope === 'all' || (scope === 'untapped' ? !seesSockets : isProcess && !isTapped),
+    );
+    const addressOf = async (substitute: Substitute): Promise<Address> =>
+      isTapped ? substitute.address : this.substitutes.addressFor(substitute, caller);
+    const moves: Move[] = isTapped ? [] : [...this.closed].map(({ from, to }) => ({ from, to }));
+    const socketMoves: SocketMove[] = [];
+    for (const { server, substitute } of replaced) {
+      if (server.address !== null) moves.push({ from: server.address, to: await addressOf(substitute) });
+      // A path that has a port is replaced as an address.
+      for (const from of server.sockets.filter((path) => substitute.kind?.portOfSocket(path) == null))
+        socketMoves.push({ from, to: await this.substitutes.pathFor(substitute, caller) });
+    }
+
+    const defaults = kinds.flatMap((kind) => {
+      const own = replaced.filter(({ substitute }) => substitute.kind === kind);
+      const isDefault = ({ server }: Replacement): boolean => server.address?.port === defaultPortOf(kind, plan);
+      // Otherwise a plain `psql` or `dropdb` would find no server at all.
+      const isOnlyOne =
+        own.length === 1 && ![...this.#replaced.values()].some(isDefault) && !this.#unguarded.includes(kind);
+      const from = (own.find(isDefault) ?? (isOnlyOne ? own[0] : undefined))?.server.address;
+      const address = moves.find((move) => move.from === from)?.to;
+      if (kind.defaults === undefined || address === undefined || runsOwnServer(kind, plan)) return [];
+      return { clients: kind.defaults, address, isGuarded: isGuarded && !isTapped && !this.#unguarded.includes(kind) };
+    });
+    return { moves, socketMoves, defaults };
+  }
+
+  /** Returns what may explain a failure before the first fault. */
+  failureHints(): readonly Qualifier[] {
+    const empty = this.substitutes.all.filter(({ kind, isUsed }) => isUsed && kind?.startsEmpty === true);
+    const closed = [...this.#closed.values()].filter(({ server }) => variablesOf(server).length > 0);
+    return [
+      ...empty.map(({ server }) =>
+        qualifier(
+          'empty-server',
+          `the test's private server for ${describeServer(server)} starts empty: if the application needs keys, write them with --prepare of a search, setup of a scenario, or a task`,
+        ),
+      ),
+      ...closed.map(({ server }) =>
+        qualifier(
+          'closed-port',
+          `${describeServer(server)} was down, so it is closed for the test: start it first, or give the entry that listens there the setting port`,
+        ),
+      ),
+    ];
+  }
+
+  async close(): Promise<void> {
+    await this.substitutes.close();
+    await Promise.all(this.closed.map(({ to }) => releasePort(to.port)));
+  }
+
+  /** Judges a call of a process at the first way to the server that is open. A server may have only its socket. */
+  async #judge({ address, sockets }: OutsideServer): Promise<Judgement> {
+    const caller = { isCommand: false, hasDevelopmentCopyAt: () => false };
+    const paths = sockets.filter((path) => existsSync(path)).map((path) => ({ path: realPath(path) }));
+    const [first = { path: '' }, ...others] = [...paths, ...(address === null ? [] : [address])];
+    let judgement = await this.guard.judge(first, caller);
+    for (const target of others)
+      if (judgement.ownership === 'absent') judgement = await this.guard.judge(target, caller);
+    return judgement;
+  }
+
+  async #replace(server: OutsideServer, tap: TapCoverage): Promise<readonly RefusedServer[]> {
+    let found = server;
+    const judge = async (): Promise<Judgement> => {
+      const judgement = await this.#judge(server);
+      found = judgement.server;
+      return judgement;
+    };
+    const treatment = await treatmentOf(server, { plan: this.#context.plan(), hasTap: tap.processes, judge });
+    if (treatment.type === 'refused') return [{ server, reason: treatment.reason }];
+    if (treatment.type === 'stand-in')
+      this.#replaced.set(keyOf(server), {
+        server,
+        substitute: await this.substitutes.open(found, treatment.kind),
+        scope: 'all',
+      });
+    if (treatment.type !== 'closed' || server.address === null) return [];
+    const port = await claimFreePort();
+    if (!port.ok) return [{ server, reason: port.error }];
+    this.#closed.set(keyOf(server), { server, from: server.address, to: { host: '127.0.0.1', port: port.value } });
+    return [];
+  }
+
+  /** Gives a stand-in to the servers at the default addresses of clients, and without the tap to all others that a variable names. */
+  async #replaceUnnamed(tap: TapCoverage, shared: ReadonlySet<string>): Promise<void> {
+    const plan = this.#context.plan();
+    const { oldPorts } = this.#context.listeners;
+    const isNew = (server: OutsideServer): boolean => !this.#replaced.has(keyOf(server)) && !shared.has(keyOf(server));
+    for (const kind of kinds.filter(({ defaults }) => defaults !== undefined)) {
+      const server = await defaultServer(kind, plan, oldPorts);
+      const judgement = server !== null && isNew(server) ? await this.#judge(server) : null;
+      if (server === null || judgement?.decision !== 'private') continue;
+      this.#replaced.set(keyOf(server), {
+        server,
+        substitute: await this.substitutes.open(judgement.server, judgement.kind),
+        scope: 'untapped',
+      });
+    }
+    const found = tap.processes
+      ? []
+      : searchedEnvironments(plan).flatMap((env) => serversIn({ ...plan.environment, ...env }));
+    for (const { address } of found) {
+      if (address === null || !isLocalhost(address.host) || !oldPorts.has(address.port)) continue;
+      const server = this.guard.serverAt(address);
+      const isExempt = namedProtocol(server) === mail || this.guard.settings.tolerated.has(keyOf(server));
+      if (
+        !isNew(server) ||
+        isExempt ||
+        !['outside', 'start'].includes(await this.#context.listeners.ownershipOf(address))
+      )
+        continue;
+      this.#replaced.set(keyOf(server), {
+        server,
+        substitute: await this.substitutes.open(server, undefined),
+        scope: 'process',
+      });
+    }
+  }
+
+  async #prepare(server: OutsideServer, work: 'dumps' | 'servers'): Promise<readonly RefusedServer[]> {
+    const substitute = this.#replaced.get(keyOf(server))?.substitute;
+    if (substitute?.kind === undefined) return [];
+    const own = this.substitutes.privateServerOf(substitute, substitute.kind);
+    const prepared = own.ok ? await (work === 'dumps' ? own.value.dump() : own.value.prepare()) : own;
+    return prepared.ok ? [] : [{ server, reason: prepared.error }];
+  }
+}
