@@ -37,6 +37,10 @@ tools() {
     GOBIN=$programs/nats/bin go install github.com/nats-io/nats-server/v2@v2.12.1 || return
   # `stale-primary` is also compared with the newest servers.
   conda postgres postgresql && conda redis redis-server && conda valkey valkey-server || return
+  # Private servers are compared with the oldest PostgreSQL too, and tried with these clients and neighbours.
+  conda oldest-postgres postgresql=13 || return
+  apt ruby-activerecord ruby-pg ruby-sidekiq python3-django python3-psycopg2 python3-celery php-cli php-pgsql libpostgresql-jdbc-java pgbouncer locales || return
+  localedef -i en_GB -f UTF-8 en_GB.UTF-8 && go build -C test/interop/private-servers/pgx -o "$programs/pgx/pgx" . || return
   docker_tools || return
   # This compiles the helpers of the release package.
   apt musl-tools || return

@@ -196,7 +196,7 @@ it('interrupted-connect: the tap lacks only its library', async () => {
   vi.spyOn(cPrograms, 'openCProgram').mockImplementation(async (_, name) =>
     name.endsWith('.so') ? err('noexec') : program,
   );
-  await openRelay({ ask: async () => ok('socket') } as unknown as ProxyThread, report);
+  await openRelay({ ask: async () => ok('socket') } as unknown as ProxyThread, { relays: true, guards: false }, report);
   expect(codes).toEqual(['interrupted-connect']);
 });
 

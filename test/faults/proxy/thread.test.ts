@@ -91,6 +91,9 @@ describe('the thread of the proxy', () => {
     expect([await proxy.ask('setRules', []), await proxy.ask('observed')]).toEqual([failure, failure]);
     expect(reports).toEqual([failure.error]);
     const missing = open(join(folder, 'missing.js')).proxy;
-    expect(await missing.ask('openTap', { relays: true, guards: false })).toEqual({ ok: false, error: expect.stringMatching(/missing\.js/) });
+    expect(await missing.ask('openTap', { relays: true, guards: false })).toEqual({
+      ok: false,
+      error: expect.stringMatching(/missing\.js/),
+    });
   });
 });

@@ -1,7 +1,5 @@
 /** What private servers admit, what is refused, and what is left afterwards. The tests run as root, unless they say otherwise. */
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readdirSync } from 'node:fs';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { answers } from '../../../src/base/system/bind.ts';
@@ -13,8 +11,8 @@ import {
 } from '../../support/development-servers.ts';
 import { until } from '../../support/until.ts';
 import { UserRuns } from '../../support/user-runs.ts';
+import { inProject, test } from './test-project.ts';
 
-const program = join(import.meta.dirname, '../../../bin/clusterctl');
 const hba = 'host all trusted all trust\nhost all banned all reject\nhost all all all scram-sha-256';
 
 describe.skipIf(!hasDevelopmentServers)('private servers', () => {
@@ -26,26 +24,6 @@ describe.skipIf(!hasDevelopmentServers)('private servers', () => {
     await development.sql("create role trusted login superuser; create role banned login password 'pw'");
   });
   afterAll(() => development[Symbol.asyncDispose]());
-
-  /** Resolves to all output of `clusterctl test -- sh -ec command`, and a last line such as `exit 1`. */
-  async function test(
-    files: Record<string, string>,
-    command: string,
-    env: Record<string, string> = {},
-  ): Promise<string> {
-    const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
-    onTestFinished(() => rmSync(cwd, { recursive: true }));
-    for (const [name, text] of Object.entries({ Procfile: 'web: exec sleep 600', ...files }))
-      writeFileSync(join(cwd, name), text);
-    const variables = { PATH: `${process.env['PATH']}:${postgresPrograms}:${join(program, '..')}`, ...env };
-    const { all, exitCode } = await execa({
-      cwd,
-      env: variables,
-      reject: false,
-      all: true,
-    })`${program} test -- sh -ec ${command}`;
-    return `${all}\nexit ${exitCode}`;
-  }
 
   it('admit whom development admits, listen only on loopback, and take a plain psql', async () => {
     const command = `try() { if "$@" >/dev/null 2>&1; then printf 'yes '; else printf 'no '; fi; }
@@ -76,7 +54,7 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     expect(await development.checksum()).toBe(before);
   });
 
-  it('get the connections of a config file under the tap, and without it the test ends at such a call', async () => {
+  it('get the connections of a config file under the tap, and without it development refuses them, or the test ends', async () => {
     const before = await development.checksum();
     const files = (sql: string) => ({
       '.env': `DATABASE_URL=${url}/shop`,
@@ -88,17 +66,90 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     expect(await test(files('delete from orders'), count, { CLUSTERCTL_TAP: 'on' })).toMatch(/^0\n[\s\S]*exit 0$/m);
     expect(await development.checksum()).toBe(before);
 
-    const output = await test(files('select pg_sleep(600)'), 'echo ran', { CLUSTERCTL_TAP: 'off' });
-    expect(output).toMatch(
-      /task calls localhost:\d+ \(DATABASE_URL\), and not the test's private server[\s\S]*exit 1$/,
+    const off = { CLUSTERCTL_TAP: 'off' };
+    expect(await test(files('delete from orders'), 'echo ran', off)).toMatch(
+      /task has called localhost:\d+ \(DATABASE_URL\), and not the test's private server.*PGHOST and PGPORT[\s\S]*exit 1$/,
     );
+    const unguarded = { ...files(''), 'web.sh': `PGOPTIONS= psql -X ${url}/shop -c 'select pg_sleep(600)'` };
+    const output = await test(unguarded, 'echo ran', off);
+    expect(output).toMatch(/task has reached localhost:\d+ \(DATABASE_URL\).*reaches-development[\s\S]*exit 1$/s);
     expect(output).not.toMatch(/^ran/m);
+    expect(await development.checksum()).toBe(before);
+  });
+
+  it('copy a database at its first use, but never one whose name the test has created or dropped', async () => {
+    for (const name of ['late', 'dropped', 'created', 'pattern']) {
+      await development.sql(`create database ${name} owner app`);
+      await development.sql(`set role app; create table marks as select '${name}' as mark`, name);
+    }
+    const before = await development.checksum();
+    const command = `ask() { psql -XAt "$1" -c 'table marks' 2>&1 | head -1; }
+      export PGUSER=trusted
+      ask late; dropdb dropped; ask dropped; createdb created; ask created; createdb -T pattern clone; ask clone`;
+    const lines = (await test({ '.env': development.dotenv }, command)).split('\n');
+    expect(lines).toEqual(
+      [/^late$/, /"dropped" does not exist/, /"marks" does not exist/, /^pattern$/, /exit 0/].map((line) =>
+        expect.stringMatching(line),
+      ),
+    );
+    expect(await development.checksum()).toBe(before);
+  });
+
+  it('refuse a late copy as they refuse an early one', async () => {
+    await development.sql('create database linked owner app');
+    await development.sql('create extension dblink', 'linked');
+    expect(await test({}, `psql -X ${url}/linked -c select || true`)).toMatch(
+      /uses the extension dblink.*no-private-server.*exit 1$/s,
+    );
+  });
+
+  it('judge the roles that a test creates, and have no password of development', async () => {
+    const command = `try() { if psql -Xw "$1" -c select >/dev/null 2>&1; then printf 'yes '; else printf 'no '; fi; }
+      psql -Xq -U trusted shop -c "create role made login password 'own'"
+      try postgres://made:own@/shop; try postgres://made:other@/shop; try postgres://app:own@/shop
+      psql -XAt -U trusted shop -c "select rolpassword from pg_authid where rolname = 'app'"`;
+    const output = await test({ '.env': development.dotenv }, command);
+    expect(output).toContain('yes no no SCRAM');
+    expect(output).not.toContain(await development.sql("select rolpassword from pg_authid where rolname = 'app'"));
+  });
+
+  it.for(['on', 'processes'])('with the tap %s, serve a command that has its addresses in a file', async (tap) => {
+    const before = await development.checksum();
+    const client = `require('net').connect(${development.redisPort}, 'localhost').end('AUTH "p@ss word"\\r\\nLLEN jobs\\r\\nFLUSHALL\\r\\n').pipe(process.stdout);`;
+    expect(await test({ 'client.cjs': client }, 'node client.cjs', { CLUSTERCTL_TAP: tap })).toMatch(
+      /OK\s+:0\s+\+OK\s+exit 0$/,
+    );
+    expect(await development.checksum()).toBe(before);
+  });
+
+  it('give a test within a test its own copy, and its own tap', async () => {
+    const insert = `psql -Xq $DATABASE_URL -c 'insert into orders default values'`;
+    const count = `psql -XAt $DATABASE_URL -c 'select count(*) from orders'`;
+    const files = { '.env': development.dotenv, 'inner.sh': `${insert}; ${count}` };
+    const command = `${insert}; CLUSTERCTL_TAP=on clusterctl test --links -- sh -e inner.sh 2>/dev/null; ${count}`;
+    expect(await test(files, command)).toBe('5\n4\nexit 0');
+  });
+
+  it('learn the login in the first run of a search, and record no password', async () => {
+    await development.sql("create role hidden login password 'word-of-a-file' in role app");
+    const files = {
+      'web.sh': `psql -X postgres://hidden:word-of-a-file@localhost:${development.postgresPort}/shop -c select && echo ready && exec sleep 600`,
+      Procfile: 'web: sh web.sh',
+      'clusterctl.yaml': 'processes: { web: { ready: { log: ready } } }',
+      's.yaml': 'cluster: { procfile: Procfile }\nprobes: { up: { exec: "true" } }',
+    };
+    const output = await inProject(
+      files,
+      'clusterctl chaos explore s.yaml --plan --report out; ! grep -r word-of-a-file out',
+    );
+    expect(output).toMatch(new RegExp(`postgres-${development.postgresPort}.*exit 0$`, 's'));
   });
 
   it('end with a test that is killed, and leave no folder', async () => {
     const output = await test(
       { '.env': development.dotenv },
       'echo $PGPORT $(echo $REDIS_URL | cut -d: -f4) $(psql -XAt -U trusted shop -c "show data_directory"); kill -9 $PPID',
+      { CLUSTERCTL_TAP: 'processes' },
     );
     const [, postgres = '', redis = '', folder = ''] = /^(\d+) (\d+) \/tmp\/(\S+)\/data$/m.exec(output) ?? [];
     expect(folder, output).not.toBe('');
@@ -114,25 +165,18 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
   });
 
   it('are refused with every reason at once, before anything starts', async () => {
-    const dotenv = `A=postgres://app:hunter2@localhost:${development.postgresPort}/shop
-B=redis://localhost:${development.redisPort}
-D=mysql://192.0.2.1/shop`;
-    const output = await test({ '.env': dotenv, Procfile: 'web: echo started' }, 'true');
-    expect(output).toMatch(/\(A\): cannot log in as app \(password authentication failed.*user and password/);
-    expect(output).toMatch(/\(B\): cannot log in \(NOAUTH/);
-    expect(output).toMatch(
-      /192.0.2.1 \(D\): it is not on this machine[\s\S]*testHosts[\s\S]*shareData: true[\s\S]*CLUSTERCTL_SHARE_DATA=1/,
-    );
+    const dotenv = `A=postgres://localhost:${development.postgresPort}/shop\nB=redis://localhost:${development.redisPort}`;
+    const settings = 'services: { a: { env: A, user: app, password: hunter2 }, b: { env: B, password: hunter2 } }';
+    const output = await test({ '.env': dotenv, 'clusterctl.yaml': settings, Procfile: 'web: echo started' }, 'true');
+    expect(output).toMatch(/\(A\): cannot log in .*password authentication failed/);
+    expect(output).toMatch(/\(B\): cannot log in .*WRONGPASS/);
+    expect(output).toMatch(/shareData: true[\s\S]*CLUSTERCTL_SHARE_DATA=1.*no-private-server/);
     expect(output).not.toMatch(/hunter2|started/);
     expect(output).toMatch(/exit 1$/);
   });
 
   it.for([
-    [
-      'unreadable',
-      'create table secret ()',
-      /cannot dump the database unreadable \(.*permission denied.*read every row/,
-    ],
+    ['unreadable', 'create table secret ()', /app cannot read every row of secret in the database unreadable/],
     [
       'forced',
       'set role app; create table t (); alter table t enable row level security, force row level security',
@@ -152,16 +196,16 @@ D=mysql://192.0.2.1/shop`;
   it("do not let everybody run programs as this user, if development trusts a superuser under another's account", async () => {
     const runs = new UserRuns();
     onTestFinished(() => runs.remove());
-    const attempt = async (login: string) => {
-      const dotenv = `DATABASE_URL=postgres://${login}@localhost:${development.postgresPort}/shop`;
-      const command = `${postgresPrograms}/psql -XAt $DATABASE_URL -c 'select 42'; ${postgresPrograms}/psql -Xw -U trusted shop -c select`;
-      await using run = runs.open({
-        files: { '.env': dotenv, Procfile: 'web: exec sleep 600', 'command.sh': command },
-      });
-      return await run.shell('../bin/clusterctl test -- sh command.sh 2>&1 || true');
-    };
-    expect(await attempt('trusted')).toContain('trusted may run programs, and has no password');
-    expect(await attempt('trusted:any')).toMatch(/^42\n.*no password supplied/m);
+    const psql = `${postgresPrograms}/psql -XAtw -U trusted shop -c 'select 42'`;
+    const dotenv = `DATABASE_URL=postgres://trusted@localhost:${development.postgresPort}/shop`;
+    const command = `${psql}; echo $PGPORT > port.new; mv port.new port; until [ -e done ]; do sleep 0.05; done`;
+    await using run = runs.open({ files: { '.env': dotenv, Procfile: 'web: exec sleep 600', 'command.sh': command } });
+    const ofTest = run.clusterctl('test -- sh command.sh');
+    await until(() => readdirSync(run.cwd).includes('port'));
+    expect(await run.shell(`PGHOST=127.0.0.1 PGPORT=$(cat port) ${psql} 2>&1; touch done`)).toContain(
+      'only a process of the test may log in',
+    );
+    expect(await ofTest).toBe('42');
   });
 
   it('offer TLS if development does', async () => {

@@ -1,0 +1,125 @@
+/** Real clients at the default addresses, as an ordinary user, without any declaration. Each lab has its own namespaces. */
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import { execa } from 'execa';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hasDevelopmentServers, postgresPrograms } from '../../support/development-servers.ts';
+import { UserRuns } from '../../support/user-runs.ts';
+import { clientFiles, clientNames, jdbcDriver, pgx } from './client-configurations.ts';
+
+type Outcome = 'private' | 'refused' | 'development';
+
+const hasClients =
+  hasDevelopmentServers && [pgx, jdbcDriver, '/usr/bin/php', '/usr/bin/sidekiq'].every((path) => existsSync(path));
+const PATH = `${process.env['PATH']}:${postgresPrograms}`;
+const ofDevelopment = `for name in shop shop_queue; do psql -XAt $name -c 'table orders'; done; redis-cli keys '*'; redis-cli -n 1 keys '*'`;
+const cleanUp = `for name in shop shop_queue; do psql -Xq $name -c 'delete from orders'; done; redis-cli flushall`;
+
+describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s', { timeout: 600_000 }, (style) => {
+  const runs = new UserRuns();
+  let lab: ReturnType<typeof startLab>;
+  const startLab = () =>
+    execa({ env: { PATH } })`unshare --net --mount ${import.meta.dirname}/default-lab.sh ${style} ${runs.home}/lab`;
+  beforeAll(async () => {
+    const contents = `module.exports = { pg: require('pg'), postgres: require('postgres'), Redis: require('ioredis').Redis }`;
+    const stdin = { contents, resolveDir: import.meta.dirname };
+    await build({
+      stdin,
+      bundle: true,
+      platform: 'node',
+      external: ['pg-native'],
+      outfile: join(runs.home, 'clients.cjs'),
+    });
+    lab = startLab();
+    await Promise.race([once(lab.stdout, 'data'), lab]);
+  }, 120_000);
+  afterAll(async () => {
+    lab.stdin.end();
+    await lab;
+    runs.remove();
+  });
+
+  /** Resolves to all output of a line for the shell, which runs in the lab as an ordinary user. */
+  async function inLab(cwd: string, line: string, env: Readonly<Record<string, string>> = {}): Promise<string> {
+    const enter = ['--target', String(lab.pid), '--net', '--mount', `--wd=${cwd}`, '--setuid=65534', '--setgid=65534'];
+    const options = {
+      env: { PATH, HOME: runs.home, USER: 'nobody', ...env },
+      extendEnv: false,
+      reject: false,
+      all: true,
+    } as const;
+    return (await execa(options)`nsenter ${enter} sh -c ${line}`).all;
+  }
+
+  /** Runs the clients in a task. A test that has ended at one client is repeated for the others. */
+  async function outcomes(
+    env: Readonly<Record<string, string>>,
+    names = clientNames,
+  ): Promise<Record<string, Outcome>> {
+    const all = `for name in ${names.join(' ')}; do [ -e $name.log ] || { sh $name.sh > $name.log 2>&1 && touch $name.ok; }; done; true`;
+    const settings = 'processes: { all: { ready: finished } }';
+    const { cwd } = runs.open({
+      files: { ...clientFiles, 'all.sh': all, Procfile: 'all: sh all.sh', 'clusterctl.yaml': settings },
+    });
+    for (const name of names)
+      if (!existsSync(join(cwd, `${name}.log`))) {
+        const output = await inLab(cwd, '../bin/clusterctl test -- true', env);
+        expect(existsSync(join(cwd, `${name}.log`)), output).toBe(true);
+      }
+    const written = (await inLab(cwd, ofDevelopment)).split(/[\n:.]/);
+    await inLab(cwd, cleanUp);
+    const outcomeOf = (name: string): Outcome => {
+      if (written.includes(name)) return 'development';
+      if (existsSync(join(cwd, `${name}.ok`))) return 'private';
+      if (env['CLUSTERCTL_TAP'] === 'on') console.log(name, readFileSync(join(cwd, `${name}.log`), 'utf8'));
+      return 'refused';
+    };
+    return Object.fromEntries(names.map((name) => [name, outcomeOf(name)]));
+  }
+
+  const namesWith = (all: Record<string, Outcome>, outcome: Outcome) =>
+    Object.keys(all).filter((name) => all[name] === outcome);
+
+  it('under the tap, every client gets a private server', async () => {
+    expect(namesWith(await outcomes({ CLUSTERCTL_TAP: 'on' }), 'private')).toEqual(clientNames);
+  });
+
+  it('without the tap, a client with a fixed port of libpq is refused, and only JDBC may reach development', async () => {
+    const all = await outcomes({ CLUSTERCTL_TAP: 'off' });
+    const isFixed = (name: string) =>
+      /^(?:rails-(?:.*port|folder)|(?:django|pgx|pdo)-host-port|jdbc-default)$/.test(name);
+    expect(namesWith(all, 'private')).toEqual(clientNames.filter((name) => !isFixed(name)));
+    expect(namesWith(all, 'private').length).toBeGreaterThanOrEqual(16);
+    expect(namesWith(all, 'development').filter((name) => name !== 'jdbc-default')).toEqual([]);
+  });
+
+  it('a bypass is noticed', async () => {
+    const names = ['pdo-default', 'ioredis-default'];
+    expect(namesWith(await outcomes({ CLUSTERCTL_SHARE_DATA: '1' }, names), 'development')).toEqual(names);
+  });
+
+  it.for(['on', 'off'])('with the tap %s, a test that starts its own PostgreSQL uses that', async (tap) => {
+    const own = `initdb --no-sync -A trust own > /dev/null; pg_ctl -s -w -D own -l own.log -o "-p 5555 -k $PWD" start
+      psql -XAt -h "$PWD" -p 5555 postgres -c 'show data_directory'; psql -XAt -h localhost -p 5555 postgres -c 'show data_directory'
+      pg_ctl -s -D own -m immediate stop`;
+    const { cwd } = runs.open({ files: { 'own.sh': own, Procfile: 'web: sleep 600' } });
+    const output = await inLab(cwd, '../bin/clusterctl test -- sh -e own.sh; echo exit $?', { CLUSTERCTL_TAP: tap });
+    expect(output).toBe(`${cwd}/own\n${cwd}/own\nexit 0`);
+  });
+
+  it.for(['on', 'off'])('with the tap %s, faults reach a server that no file declares', async (tap) => {
+    const scenario = `cluster: { procfile: Procfile }
+settle: 0s
+steps:
+  - { run: until test -e up; do sleep 0.05; done }
+  - { fault: partition --isolate postgres --mode refuse }
+  - { run: until test -e down; do sleep 0.05; done }`;
+    const web = "while psql -XAtw shop -c 'table orders'; do touch up; done; touch down; exec sleep 600";
+    const { cwd } = runs.open({ files: { 's.yaml': scenario, 'web.sh': web, Procfile: 'web: sh web.sh' } });
+    expect(await inLab(cwd, '../bin/clusterctl chaos run s.yaml; echo exit $?', { CLUSTERCTL_TAP: tap })).toMatch(
+      /exit 0$/,
+    );
+  });
+});
