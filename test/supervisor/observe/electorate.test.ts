@@ -32,7 +32,12 @@ function cluster(
 
 it.each([
   ['two are removed', cluster([one], [1, 2]), '1 of 1 connected: writes work', null],
-  ['one is removed and one is down', cluster([one, two], [1, 2]), 'No quorum, 1 of 2 connected: writes time out', /2 of/],
+  [
+    'one is removed and one is down',
+    cluster([one, two], [1, 2]),
+    'No quorum, 1 of 2 connected: writes time out',
+    /2 of/,
+  ],
   [
     'two of five are outside',
     cluster([one, two, three, 'a', 'b'], [1, 2]),
