@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { descriptorOf } from '../../base/files/piped-files.ts';
 import { formatProblem } from '../../base/files/problem.ts';
-import { type Hint, mergedPolicy, qualifier } from '../../base/qualifier.ts';
+import { endedText, type Hint, mergedPolicy, qualifier, qualifierText } from '../../base/qualifier.ts';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -182,7 +182,8 @@ async function search(
   if (!dumps.ok) {
     screen.close();
     if (flags.report === null) rmSync(folder, { recursive: true });
-    complain(dumps.error);
+    for (const blocker of dumps.error) complain(qualifierText(blocker));
+    complain(endedText(dumps.error));
     return exitCodes.inconclusive;
   }
   const explored = await runSearch({

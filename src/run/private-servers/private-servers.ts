@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { isQualifier } from '../../base/notice.ts';
-import { endedText, type Qualifier, qualifier, qualifierLine } from '../../base/qualifier.ts';
+import { endedText, type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { system } from '../../base/system/system.ts';
 import type { Relay } from '../../faults/links/relay.ts';
@@ -391,24 +391,24 @@ export class PrivateServers {
   }
 }
 
-/** Makes the dumps for all stacks of a search. The error is the refusal. */
+/** Makes the dumps for all stacks of a search. The error has the blockers that refuse it. */
 export async function dumpForSearch(
   plan: RunPlan | null,
   onProgress: (text: string) => void,
-): Promise<Result<DumpHandover, string>> {
+): Promise<Result<DumpHandover, readonly Qualifier[]>> {
   if (plan === null || !testsApplication(plan)) return ok({ env: {}, descriptors: [] });
-  const lines: string[] = [];
+  const blockers: Qualifier[] = [];
   const servers = new PrivateServers((notice) => {
     // Each run reports the hints itself.
     if (typeof notice === 'string') onProgress(notice);
-    else if (isQualifier(notice) && notice.level === 'blocker') lines.push(qualifierLine(notice));
+    else if (isQualifier(notice) && notice.level === 'blocker') blockers.push(notice);
   });
   try {
     await servers.begin(plan);
     // Each run refuses what needs the tap.
     servers.setLinks({ processes: true, commands: true, sockets: true }, null);
     const provided = await servers.provide(plan, true);
-    return provided.ok ? ok(dumpHandover(plan.environment, onProgress)) : err([...lines, provided.error].join('\n'));
+    return provided.ok ? ok(dumpHandover(plan.environment, onProgress)) : err(blockers);
   } finally {
     await servers.close();
   }

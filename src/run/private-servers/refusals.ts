@@ -57,7 +57,7 @@ function withConsent(lines: readonly string[], servers: readonly OutsideServer[]
 }
 
 /** Returns one valid setting for all these servers. A declared service keeps its name and its variables. */
-export function consentSetting(servers: readonly OutsideServer[]): string {
+function consentSetting(servers: readonly OutsideServer[]): string {
   const declarations = new Map<string, string>();
   for (const server of servers) {
     const { service, address, sockets } = server;

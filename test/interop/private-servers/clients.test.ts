@@ -23,10 +23,8 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
   const startLab = () =>
     execa({ env: { PATH } })`unshare --net --mount ${import.meta.dirname}/default-lab.sh ${style} ${runs.home}/lab`;
   beforeAll(async () => {
-    const contents = `module.exports = { pg: require('pg'), postgres: require('postgres'), Redis: require('ioredis').Redis }`;
-    const stdin = { contents, resolveDir: import.meta.dirname };
     await build({
-      stdin,
+      entryPoints: [join(import.meta.dirname, 'node-clients.ts')],
       bundle: true,
       platform: 'node',
       external: ['pg-native'],

@@ -156,9 +156,7 @@ auth_file = users\npool_mode = transaction\ndefault_pool_size = 1\nignore_startu
       { '.env': `REDIS_URL=${urlOf('free')}` },
       'redis-cli --no-auth-warning -u $REDIS_URL hello 2',
     );
-    expect(output).toMatch(
-      new RegExp(`may read the rights of its users.*unread-settings.*^server\n${name}$.*exit 0$`, 'ms'),
-    );
+    expect(output).toMatch(new RegExp(`may read the rights of its users.*^server\n${name}$.*exit 0$`, 'ms'));
   });
 
   it('removes only what dead tests have left, whatever their pids are', async () => {

@@ -136,11 +136,11 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
       'web.sh': `psql -X postgres://hidden:word-of-a-file@localhost:${development.postgresPort}/shop -c select && echo ready && exec sleep 600`,
       Procfile: 'web: sh web.sh',
       'clusterctl.yaml': 'processes: { web: { ready: { log: ready } } }',
-      's.yaml': 'cluster: { procfile: Procfile }\nprobes: { up: { exec: "true" } }',
+      's.yaml': 'cluster: { procfile: Procfile }\nprobes: { up: { exec: "true" } }\nexplore: { only: [stale-primary] }',
     };
     const output = await inProject(
       files,
-      'clusterctl chaos explore s.yaml --plan --report out; ! grep -r word-of-a-file out',
+      'clusterctl chaos explore s.yaml --for 20s --report out; ! grep -r word-of-a-file out',
     );
     expect(output).toMatch(new RegExp(`postgres-${development.postgresPort}.*exit 0$`, 's'));
   });
@@ -159,9 +159,17 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     await until(() => !readdirSync('/tmp').includes(folder));
   });
 
-  it('say that Redis starts empty if the test fails', async () => {
+  it('say that Redis starts empty if the test fails (empty-server)', async () => {
     const output = await test({ '.env': development.dotenv }, 'test $(redis-cli -u $REDIS_URL llen jobs) = 2');
     expect(output).toMatch(/\(REDIS_URL\) starts empty: .*--prepare.*setup/);
+  });
+
+  it('warn of a shared broker beside a copy (shared-broker)', async () => {
+    const files = {
+      '.env': development.dotenv,
+      'clusterctl.yaml': 'services: { jobs: { env: REDIS_URL, shareData: true } }',
+    };
+    expect(await test(files, 'true')).toMatch(/jobs at .* is shared.*exit 0$/s);
   });
 
   it('are refused with every reason at once, before anything starts', async () => {
@@ -170,7 +178,7 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     const output = await test({ '.env': dotenv, 'clusterctl.yaml': settings, Procfile: 'web: echo started' }, 'true');
     expect(output).toMatch(/\(A\): cannot log in .*password authentication failed/);
     expect(output).toMatch(/\(B\): cannot log in .*WRONGPASS/);
-    expect(output).toMatch(/shareData: true[\s\S]*CLUSTERCTL_SHARE_DATA=1.*no-private-server/);
+    expect(output).toMatch(/shareData: true[\s\S]*CLUSTERCTL_SHARE_DATA=1.*no-private-server/s);
     expect(output).not.toMatch(/hunter2|started/);
     expect(output).toMatch(/exit 1$/);
   });

@@ -33,9 +33,12 @@ it.each([
   ['host=/run/pg dbname=app', '/run/pg/.s.PGSQL.5432'],
   ['unix://:p@/run/redis.sock?db=1', '/run/redis.sock'],
   ['mysql2://u@localhost/app?socket=/run/my.sock', '/run/my.sock'],
-])('%s names the unix socket %s, and stays unchanged', (text, socket) => {
+])('%s names the unix socket %s, which gives way to an address only for PostgreSQL', (text, socket) => {
   expect(parse(text).sockets).toContain(socket);
-  expect(parse(text).replace(() => ({ host: 'r', port: 9 }))).toBe(text);
+  const replaced = parse(parse(text).replace(() => ({ host: 'r', port: 9 })));
+  expect(replaced).toMatchObject(
+    socket.includes('PGSQL') ? { addresses: [{ host: 'r', port: 9 }], sockets: [] } : { sockets: [socket] },
+  );
 });
 
 it.each([

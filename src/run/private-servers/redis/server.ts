@@ -14,6 +14,7 @@ export { dump } from './template.ts';
 
 /** A client that sends more without completing a command is not logging in. */
 const heldBytesMax = 64 * 1024;
+const asterisk = 0x2a;
 
 export function frontendOf(server: FrontendServer): (client: Client) => Promise<void> {
   /** The logins that development has accepted, and that the private server has. */
@@ -48,7 +49,9 @@ export function frontendOf(server: FrontendServer): (client: Client) => Promise<
   return async ({ socket }) => {
     while (server.running?.dump.admin !== null) {
       const { bytes, commands } = await readCommands(socket);
-      const running = await admit(commands.map(loginOf).find((login) => login !== null) ?? null);
+      const running = await admit(
+        commands.map((command) => loginOf(command, bytes.at(0) !== asterisk)).find((login) => login !== null) ?? null,
+      );
       if (running.ok) {
         socket.unshift(bytes);
         return splice(socket, connectTo(running.value.address));
@@ -74,8 +77,9 @@ async function readCommands(
 }
 
 /** Reads `AUTH [USER] PASSWORD` and `HELLO VERSION AUTH USER PASSWORD`. */
-function loginOf({ items }: RespValue): RedisLogin | null {
-  const words = items.map(({ text }) => Buffer.from(text, 'latin1').toString());
+function loginOf({ items }: RespValue, isInline: boolean): RedisLogin | null {
+  const texts = items.map(({ text }) => (isInline ? text.replace(/^(["'])(.*)\1$/, '$2') : text));
+  const words = texts.map((text) => Buffer.from(text, 'latin1').toString());
   const at = words.findIndex((word) => word.toUpperCase() === 'AUTH');
   const [first, second] = words.slice(at + 1);
   if (first === undefined || !(at === 0 || (at > 0 && words[0]?.toUpperCase() === 'HELLO'))) return null;
