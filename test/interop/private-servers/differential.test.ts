@@ -36,7 +36,11 @@ create extension unaccent; create extension earthdistance cascade; grant all on 
 set role app; create extension citext;
 create function plain(text) returns text language sql immutable as 'select unaccent($1)';
 create table shops as select 'Café'::text as name, 12.5::money as price, 1.0::float as latitude, 2.0::float as longitude;
+select current_setting('server_version_num')::int < 170000 as has_path_in_indexes \\gset
+\\if :has_path_in_indexes
 create index on shops (plain(name)); create index on shops using gist (ll_to_earth(latitude, longitude));
+\\endif
+alter table shops add check (plain(name) <> '');
 alter table shops enable row level security; grant select on shops to tenant;`;
 
 const queries = `select name, setting from pg_settings where context in ('user', 'superuser') or name ~ '^(wal_level|track_commit)' order by 1;
@@ -152,6 +156,7 @@ auth_file = users\npool_mode = transaction\ndefault_pool_size = 1\nignore_startu
     expect(await test(files, ask)).toBe(wanted);
 
     expect(await test({ '.env': `REDIS_URL=${urlOf('app')}` }, 'true')).toMatch(/app may use only some keys.*exit 1$/s);
+    // This is the hint unread-settings.
     const output = await test(
       { '.env': `REDIS_URL=${urlOf('free')}` },
       'redis-cli --no-auth-warning -u $REDIS_URL hello 2',

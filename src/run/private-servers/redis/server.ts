@@ -53,8 +53,9 @@ export function frontendOf(server: FrontendServer): (client: Client) => Promise<
         commands.map((command) => loginOf(command, bytes.at(0) !== asterisk)).find((login) => login !== null) ?? null,
       );
       if (running.ok) {
-        socket.unshift(bytes);
-        return splice(socket, connectTo(running.value.address));
+        const own = connectTo(running.value.address);
+        own.write(bytes);
+        return splice(socket, own);
       }
       socket.write(`-${running.error.replace(/[\r\n]/g, ' ')}\r\n`.repeat(commands.length));
     }
