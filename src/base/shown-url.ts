@@ -19,6 +19,18 @@ export function isSecretName(name: string): boolean {
   );
 }
 
+/**
+ * The key of a header in a printed map, up to its value: `"cookie":` in JSON, `cookie:` in Node, `"HTTP_COOKIE"=>` in
+ * Ruby, or `b'cookie',` in Python's list of pairs. Quotes are escaped if the map is within a JSON string.
+ */
+function headerKey(name: string): string {
+  return String.raw`(?<![\w-])(?:HTTP_)?${name}(?:(?:\\{0,7}["'])? ?(?::|=>)|(?<=\(b?'[\w-]{1,32})',) ?`;
+}
+
+const openingQuote = String.raw`b?\\{0,7}["']`;
+/** The rest of a quoted string, unless it has a variable. */
+const quotedValue = String.raw`((?:[^"'\\\n$]|\$(?![A-Z_{])|\\[^"'\\\n])+)(?=\\{0,7}["']|\u2026|$)`;
+
 /** Each pattern has two groups: what precedes a password, and the password. */
 const passwordPatterns = [
   /(:\/\/[^\s:/?#"]*:)([^\s/?#"]+)(?=@)/g,
@@ -31,6 +43,15 @@ const passwordPatterns = [
   // Without `=`, the argument of -b is a file of cookies.
   /((?:\s(?:-[fsSLkvi]*b|--cookie) *|\bCookie: *)["']?(?=[\w.-]+=))((?:[^\s"'$;]|; ?(?=[\w.-]+=))+)(?=[\s"';]|$)/gi,
   /(\bAuthorization: *(?:Bearer|Basic) +)([\w.~+/=-]+)/gi,
+  // Headers as request loggers print them. The scheme of an authorization stays, and a list may have several cookies.
+  new RegExp(
+    String.raw`(${headerKey('(?:proxy[-_])?authorization')}(?:\[\s*)?${openingQuote}(?:[a-z]+ )?)(?![a-z]+ )${quotedValue}`,
+    'gim',
+  ),
+  new RegExp(
+    String.raw`(${openingQuote})(?<=${headerKey('(?:set[-_])?cookie')}(?:\[\s*(?:${openingQuote}[^"'\n]{0,4096}["'],\s*){0,32})?${openingQuote})${quotedValue}`,
+    'gim',
+  ),
   /((?:\s-H|--header) *["']?[\w-]*(?:(?<!idempotency-)key|token|secret|cookie|authorization): *(?:[a-z]+ +(?=[^\s-]))?)((?![a-z]+ +[^\s-])[^\s"'$]+)(?=[\s"']|$)/gi,
   // An API key as the user name, without a password.
   /((?:--user[ =]|\s-u )["']?)([\w.-]{16,})(?=:(?:[\s"']|$))/g,
@@ -46,7 +67,7 @@ const passwordPatterns = [
   ),
 ];
 
-/** Masks the passwords and tokens in URLs, data source names, `password=…`, JSON, Authorization headers, the headers and cookies of curl, and login flags. Variables are kept. */
+/** Masks the passwords and tokens in URLs, data source names, `password=…`, JSON, authorization and cookie headers, the headers of curl, and login flags. Variables are kept. */
 export function maskPasswords(text: string): string {
   const mask = (match: string, prefix: string, password: string) => (variable.test(password) ? match : `${prefix}***`);
   return passwordPatterns.reduce((masked, pattern) => masked.replace(pattern, mask), text);

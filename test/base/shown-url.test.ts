@@ -53,3 +53,38 @@ it.each([
 ])('leaves %s as it is', (text) => {
   expect(maskPasswords(text)).toBe(text);
 });
+
+it.each([
+  '{"req":{"headers":{"host":"a","authorization":"Bearer ***","accept":"*/*"}}}',
+  '{"Proxy-Authorization": "Basic ***"}',
+  '{"Authorization":["Token ***"]}',
+  '{"authorization":"***"}',
+  String.raw`{"msg":"{\"authorization\":\"Bearer ***\"}"}`,
+  "{ host: 'a', authorization: 'Bearer ***' }",
+  "{'Authorization': 'Bearer ***'}",
+  "[(b'authorization', b'Bearer ***')]",
+  '{"HTTP_AUTHORIZATION"=>"Bearer ***", "HTTP_HOST"=>"a"}',
+  '{"Authorization" => "Bearer ***"}',
+  '{:authorization=>"Bearer ***"}',
+  '{authorization: "Bearer ***"}',
+])('masks the authorization header that a logger prints as %s', (masked) => {
+  expect(maskPasswords(masked.replace('***', 'eyJhbGciOi.J9-x/+='))).toBe(masked);
+});
+
+it.each(['{"cookie":"***"}', "{ cookie: '***' }", "{ 'set-cookie': [ '***' ] }", '{"HTTP_COOKIE"=>"***"}'])(
+  'masks the cookies that a logger prints as %s',
+  (masked) => expect(maskPasswords(masked.replace('***', 'theme=dark; sid=s%3Aab.cd'))).toBe(masked),
+);
+
+it('masks each cookie of a list', () => {
+  expect(maskPasswords('{"set-cookie":["a=1; Path=/","sid=abc"],"x":["y"]}')).toBe(
+    '{"set-cookie":["***","***"],"x":["y"]}',
+  );
+});
+
+it.each([
+  'headers: { Authorization: "Bearer $API_TOKEN" }',
+  'headers: { Cookie: "sid=$SESSION" }',
+  '{"authorization":"","cookie":null}',
+  '{"fortune_cookie":"be bold"}',
+])('keeps %s', (text) => expect(maskPasswords(text)).toBe(text));
