@@ -39,7 +39,7 @@ function errexitMistakes(statements: readonly Statement[]): readonly { message: 
   return [
     missed?.isNegated && ignored('a command with !', missed, 'append || exit 1'),
     missed?.isNegated === false && ignored('[[ ]] or (( )) on macOS', missed, 'use test, which every shell has'),
-    copied && ignored('a command before | tee or | cat', copied, 'redirect the output with >'),
+    copied && ignored('a command before | tee, | cat or | tail', copied, 'redirect the output with >'),
     reading && {
       message: `line ${reading.line} of this script reads $?, but a failure of the command before it ends the script`,
       hint: 'write command || code=$?, or begin the script with set +e',
@@ -99,11 +99,11 @@ function* scriptsIn(scenario: Scenario): Generator<{ readonly script: string; re
     if (prepare !== null) yield { script: prepare, path: ['actions', name, 'prepare'] };
 }
 
-/** Whether a pipeline ends in a command that only copies its input, and so hides the exit code of the command before it. */
+/** Whether a pipeline ends in a command that only copies its input or the end of it, and so hides the exit code of the command before it. */
 function endsInCopy({ commands }: Statement): boolean {
   return commands.some(
     ({ operator, words: [name = ''] }, at) =>
-      operator === '|' && commands[at + 1]?.operator !== '|' && /(?:^|\/)(?:tee|cat)$/.test(name),
+      operator === '|' && commands[at + 1]?.operator !== '|' && /(?:^|\/)(?:tee|cat|tail)$/.test(name),
   );
 }
 
