@@ -15,6 +15,7 @@ import { counted } from '../../../base/english.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { comparisonLines, type WriteComparison } from '../../result/write-comparison.ts';
+import { inconclusive } from '../judge.ts';
 import { isStuckSince, stuckWatchMs } from '../probes/stuck-pool.ts';
 import { pause, pollUntil } from '../waits.ts';
 import { type ActionResult, outcomeText, type ScenarioAction } from './action.ts';
@@ -37,6 +38,7 @@ const pauseMs = 100;
 const slownessFactor = 3;
 /** What a request gets beyond that, once an earlier one has hung. */
 const afterHangMs = 2_000;
+const notJudged = 'which is not judged because no packet is dropped here';
 
 export async function recover(action: ScenarioAction, writes: WriteWatch | undefined): Promise<Recovery> {
   const { run, clock, stalls, faults, interrupted: signal } = action.context;
@@ -50,6 +52,9 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
   const durations = unfaulted.map((execution) => execution.toMs - execution.fromMs).toSorted((a, b) => a - b);
   const usualMs = slownessFactor * (durations[(durations.length - 1) >> 1] ?? 0);
   const calls = async () => (await run.relay?.freshCalls()) ?? [];
+
+  // Without dropped packets, keep-alives succeed and TCP_USER_TIMEOUT cannot fire, so a correct client would be blamed.
+  const judgesHangs = run.relay?.dropsPackets === true || faults.periods.every(({ type }) => type !== 'silence');
 
   const results: ActionResult[] = [];
   const missingOf = ({ execution }: ActionResult) => writes?.missingWrites(execution) ?? null;
@@ -72,6 +77,10 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
     } else if (!works(result) && startMs > limitMs) {
       watchedUntilMs = stalls.runningMs() + stuckWatchMs;
       if (++lateFailures === lateFailuresMax) {
+        if (result.hang !== null && !judgesHangs) {
+          const detail = `its requests get no response, ${notJudged}`;
+          return { violation: { ...inconclusive('action', detail), subject: action.plan.name }, downMs: 0, detail };
+        }
         const isCertain = isStuckSince(await calls(), clock.now() - (stalls.runningMs() - limitMs));
         const failure = failureOf(action, result, missingOf(result), fromMs);
         return { violation: { ...failure, ...(isCertain && { isCertain }) }, downMs: 0, detail: failure.detail };
@@ -90,13 +99,7 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
   const detail = `works again ${durationText(downMs)} after the fault began, ${counted(worksInARow, 'time')} in a row`;
   if (hang === null) return { violation: null, downMs, detail };
   const hangs = `one request got no response in ${durationText(hang.tookMs)}`;
-  // Without dropped packets, keep-alives succeed, so a client that relies on them would be blamed.
-  if (run.relay?.dropsPackets !== true && active().some(({ type }) => type === 'silence'))
-    return {
-      violation: null,
-      downMs,
-      detail: `${detail}; ${hangs}, which is not judged because no packet is dropped here`,
-    };
+  if (!judgesHangs) return { violation: null, downMs, detail: `${detail}; ${hangs}, ${notJudged}` };
   const text = `${hangs}, although later ones work (actions.${action.plan.name}.settleWithin sets the limit)`;
   return {
     violation: { ...action.failure('hangs', text, hang.execution.fromMs), backAfterMs: downMs },

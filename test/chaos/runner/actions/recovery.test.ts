@@ -30,13 +30,15 @@ function recovered({ behave, readOnly, dropsPackets = true, earlierMs = [] }: St
   stalls.start();
   const { signal } = new AbortController();
   const run = {
-    faults: { faults: () => [{ type: 'silence', healsMs: null }] },
+    faults: { faults: () => [] },
     // The observation lags, and does not have the last refused writes yet.
     observer: { observation: () => ({ calls: [{ readOnly: readOnly && { ...readOnly, stuck: undefined } }] }) },
     relay: { dropsPackets, freshCalls: async () => [{ readOnly }] },
   };
   const timeline = { whyNoProgressIsRequired: () => null, whyCutIsUnverified: () => null };
-  const context = { clock, stalls, run, interrupted: signal, faults: { periods: [{ fromMs: 0 }], timeline } };
+  // `silence` is over as soon as it has hit the open connections, so it is never among the active faults.
+  const periods = [{ type: 'silence', fromMs: 0 }];
+  const context = { clock, stalls, run, interrupted: signal, faults: { periods, timeline } };
   const plan = { name: 'save', settleWithinMs: 10_000, timeoutMs: 60_000 } as ActionPlan;
   const tracer = new CallTracer({ participants: [], relay: null, supervisor: { processes: [] } }, clock, false);
   const action = new ScenarioAction(plan, [], context as unknown as ActionContext, tracer);
@@ -105,11 +107,13 @@ it.for<[string, Stack, object | null]>([
     { behave: (count) => (count === 0 ? 'hangs' : 'works') },
     { code: 'hangs', backAfterMs: expect.any(Number) },
   ],
+  ['always hangs', { behave: () => 'hangs' }, { code: 'not-recovered' }],
   [
-    'always hangs, even where no packet is dropped',
+    'always hangs where no packet is dropped',
     { behave: () => 'hangs', dropsPackets: false },
-    { code: 'not-recovered' },
+    { outcome: 'inconclusive', detail: expect.stringContaining('no packet is dropped') },
   ],
+  ['stays down where no packet is dropped', { behave: () => 'fails', dropsPackets: false }, { code: 'not-recovered' }],
 ])('judges an action that %s', async ([, stack, failure]) => {
   const { violation } = await recovered(stack);
   expect(violation).toEqual(failure && expect.objectContaining({ outcome: 'failed', ...failure }));
