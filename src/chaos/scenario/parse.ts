@@ -63,7 +63,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     cwd: data.cwd ?? '.',
     ...(data.relativeTo === 'command' && { isPortable: true }),
     isFair: data.fair ?? false,
-    ...(data.fair && hasSearchHeading(text) && { isFromSearch: true }),
+    ...((data.fromSearch ?? (data.fair && hasSearchHeading(text))) && { isFromSearch: true }),
     awaitCalls: data.awaitCalls ?? [],
     ...(data.awaitEtcd && { awaitEtcd: data.awaitEtcd }),
     ...(data.fileCalls && { listsFileCalls: true }),

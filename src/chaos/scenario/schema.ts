@@ -553,6 +553,10 @@ export const scenarioSchema = z
         .boolean({ error: flagError })
         .optional()
         .describe('Excuses a probe while faults take away what it needs. Its outage then counts from the heal'),
+      fromSearch: z
+        .boolean({ error: flagError })
+        .optional()
+        .describe('A search has chosen the steps, so the warnings about their choice and timing are only hints'),
       awaitCalls: z
         .union([z.literal(true), z.array(text(awaitCallsError))], { error: awaitCallsError })
         .optional()

@@ -1,4 +1,4 @@
-/** The comments by which a scenario shows that a search has written the scenario. Pure. */
+/** The comments of the scenarios that a search writes. In a stored scenario without `fromSearch`, they stand for that key. Pure. */
 
 /** The first comment of a trial's scenario. */
 export const trialHeading = 'A trial of clusterctl chaos explore.';

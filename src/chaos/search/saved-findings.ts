@@ -29,6 +29,7 @@ const incidentalKeys = [
   'cwd',
   'relativeTo',
   'failOnWarnings',
+  'fromSearch',
   'awaitCalls',
   'awaitEtcd',
   'passwordsFrom',

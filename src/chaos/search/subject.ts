@@ -204,6 +204,7 @@ export function scenarioText(
     seed: String(seed),
     ...(rounds !== undefined && { rounds: String(rounds) }),
     fair: 'true',
+    fromSearch: 'true',
     steps: nodes,
   };
   for (const [key, value] of Object.entries(added)) document.set(key, document.createNode(value));

@@ -199,6 +199,7 @@ export const settings = {
     'relativeTo',
     'passwordsFrom',
     'fair',
+    'fromSearch',
     'fileCalls',
     'askDeposed',
     'electionTimeout',

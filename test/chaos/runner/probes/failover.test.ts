@@ -154,6 +154,8 @@ describe('the heal of a fault without for', () => {
 it.each([
   ['a trial', '# A trial of clusterctl chaos explore.', false],
   ['a finding', '# page is down.\n# Run it again: clusterctl chaos run found/page-1.yaml', false],
+  ['a scenario with the key of a search', 'fromSearch: true', false],
+  ['a finding that the user has taken over', '# Run it again: clusterctl chaos run a.yaml\nfromSearch: false', true],
   ['a scenario of the user', '# Run it in CI.', true],
 ])(
   'in %s, a probe passes after a timed fault, and only the user is told of the untested failover',
