@@ -654,7 +654,7 @@ describe('the source tree', () => {
         [
           'src/base/{files/problem,notice,qualifier}.ts',
           'src/chaos/evidence/{junit,report}.ts',
-          'src/chaos/search/{process-lab,report,result}.ts',
+          'src/chaos/search/{page,process-lab,report,result}.ts',
           'src/cli/{chaos-screen,complain,read-scenarios,scenario-play,session/serve,test-warnings,warn}.ts',
           'src/library/{host-loop,warnings}.ts',
           // These two files quote the notices of an invalid file in their error.

@@ -314,7 +314,7 @@ const table = {
   },
   'silent-process': {
     level: 'hint',
-    meaning: 'a process of `awaitCalls` has neither made nor received a call',
+    meaning: 'a process of `awaitCalls`, or one that is still starting, has neither made nor received a call',
     remedy: 'give it a ready check, or remove it from `awaitCalls`',
   },
   'unused-folder': {
@@ -403,6 +403,37 @@ const table = {
     level: 'hint',
     meaning: 'what a search has left out or cannot decide',
     remedy: 'follow the message, if it matters',
+  },
+  'unchecked-writes': {
+    level: 'hint',
+    meaning: 'a search has [not compared some writes](atomic.md#what-is-not-compared), or has used a default answer',
+    remedy: 'check those writes with an `expect`, or follow the message',
+  },
+  'untried-fault': {
+    level: 'hint',
+    meaning: 'a search has left out a failover, an election sequence or an operation, or has not seen its effect',
+    remedy: 'follow the message, if production has that fault',
+  },
+  'partial-failover': {
+    level: 'hint',
+    meaning: 'a managed failover has [missed some connections](stale-primary.md#where-it-does-not-work)',
+    remedy: 'follow the message, as by connecting without TLS',
+  },
+  'read-only-connection': {
+    level: 'hint',
+    meaning: 'after a managed failover, a process has kept a read-only connection, but has stopped writing on it',
+    remedy: 'let an action or a probe depend on a write of that process',
+  },
+  'unchecked-etcd-use': {
+    level: 'hint',
+    meaning:
+      'no lease has expired, or no watched key has changed, in [a trial that tests this](explore.md#clients-of-etcd)',
+    remedy: 'raise `explore.hold`, or write a watched key',
+  },
+  'secondary-failure': {
+    level: 'hint',
+    meaning: 'a check has failed only beside another check, or with two copies of the stack side by side',
+    remedy: 'fix the findings, or the fixed port, and search again',
   },
   'unknown-development': {
     level: 'hint',

@@ -14,10 +14,12 @@ import { faultKind } from './phases/faults/kind.ts';
 import { powerKind } from './phases/power/kind.ts';
 import { raceKind } from './phases/races/kind.ts';
 import { comparisonLines } from './result/write-comparison.ts';
+import { exceptionsOf } from './search/cause.ts';
 import { Deadline } from './search/deadline.ts';
 import { type EngineListener, SearchEngine } from './search/engine.ts';
+import { trialPagesOf } from './search/items.ts';
 import type { Ran } from './search/lab.ts';
-import { breaksGuarantee, learn, protectData, runInTurn } from './search/learn.ts';
+import { awaitedCallers, breaksGuarantee, learn, protectData, runInTurn } from './search/learn.ts';
 import type { Phase } from './search/phase.ts';
 import { ProcessLab, unwrittenFlags } from './search/process-lab.ts';
 import { gapsOf, reachBlockers, reachOf, sharedServers, unusedServices } from './search/reach.ts';
@@ -26,7 +28,7 @@ import { type Exploration, learnedText, qualifierFields } from './search/result.
 import { SavedFindings } from './search/saved-findings.ts';
 import type { PhaseKind, Search, SearchRequest } from './search/search.ts';
 import { TrialSelection, triesOnlyCalls } from './search/selection.ts';
-import { projectOf } from './search/subject.ts';
+import { projectOf, type Subject } from './search/subject.ts';
 import { sightingText } from './search/symptom.ts';
 import { noTotals } from './search/totals.ts';
 import { removeScenario, writeFinding } from './search/write.ts';
@@ -36,8 +38,7 @@ import { groupsOf } from './topology.ts';
 /** Among equals, the first phase has the first job. */
 const kinds: readonly PhaseKind[] = [databaseKind, raceKind, callKind, powerKind, faultKind];
 
-const otherFaultsText =
-  'Kills, pauses and slow or cut links were not tried: for those, search from a file without explore.only, such as that of chaos init --action.';
+const otherFaultsText = 'Kills, pauses and slow or cut links were not tried';
 
 /** The error has the problems in the key `explore`, which only a first run reveals. */
 export async function runSearch(request: SearchRequest): Promise<Result<Redacted<Exploration>, readonly Complaint[]>> {
@@ -47,10 +48,6 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
   const deadline = new Deadline(historyClock, request.forMs, request.interrupted);
   try {
     const lab = new ProcessLab(request, deadline);
-    if (scenario.actions.some(({ atomic }) => atomic !== null))
-      note(
-        'each action runs many times, and will leave test rows, some of them half done, in any database that is not private',
-      );
     listener.watch(() => 'a run without faults');
     const baseline = await learn(subject, lab);
     const topology = baseline?.result.topology;
@@ -134,12 +131,15 @@ async function runEngine(search: Search): Promise<Exploration> {
   // Every other warning was printed when it arose.
   for (const item of engine.phaseQualifiers()) if (item.level === 'warning') search.lab.qualify(item);
   const unused = unusedServices(request.subject.scenario, topology).map((name) =>
-    qualifier('caveat', `unchecked: ${name}, because no connection to it was seen`),
+    qualifier('untried-fault', `unchecked: ${name}, because no connection to it was seen`),
   );
   search.lab.keepTrials([...verdict.findings, ...verdict.trials].map(({ evidence }) => evidence));
+  await search.lab.retitle(trialPagesOf(verdict));
   const sweeps = phases.filter((phase) => phase.type === 'live');
   const others =
-    sweeps.length === phases.length || request.subject.scenario.explore.isOfActions ? [otherFaultsText] : [];
+    sweeps.length === phases.length || request.subject.scenario.explore.isOfActions
+      ? [`${otherFaultsText}: for those, ${otherFaultsAdvice(request.subject)}.`]
+      : [];
   return {
     ...start,
     ...verdict,
@@ -150,6 +150,10 @@ async function runEngine(search: Search): Promise<Exploration> {
     scenarios: [...start.scenarios, ...verdict.scenarios],
     ...(sweeps.length > 0 && { actions: sweeps.flatMap(({ sequence }) => sequence ?? []) }),
   };
+}
+
+function otherFaultsAdvice({ isFromFlags }: Subject): string {
+  return isFromFlags ? 'write a file with chaos init --action, and search from it' : 'search without only';
 }
 
 function listenerOf(
@@ -172,7 +176,7 @@ function listenerOf(
       }
     },
     learned(topology) {
-      lab.subject = { ...lab.subject, awaitEtcd: awaitedEtcdOf(first, topology) };
+      lab.subject = { ...lab.subject, awaitCalls: awaitedCallers(topology), awaitEtcd: awaitedEtcdOf(first, topology) };
       if (lab.slots.jobs !== 1) runInTurn(sharedServers(topology, scenario.explore), lab, note);
     },
     weakened(consistency) {
@@ -233,8 +237,10 @@ function startOf(first: Ran | null, { subject, seed, policy, command }: SearchRe
   if (first === null) return { ...empty, outcome: 'inconclusive', learned: '', summary: 'interrupted', scenarios: [] };
   const { result, evidence } = first;
   const [cause] = causesOf(result);
+  const exceptions = exceptionsOf(first);
   return {
     ...empty,
+    ...(exceptions.length > 0 && { exceptions }),
     outcome: result.outcome,
     learned: result.topology === undefined ? '' : learnedText(result.topology),
     summary:

@@ -67,3 +67,11 @@ export function calledBy({ participants, calls }: Topology, caller: string): rea
   const servers = new Set(calls.flatMap((call) => (call.caller === caller ? call.server : [])));
   return participants.filter(({ name }) => name !== caller && servers.has(name));
 }
+
+/** Returns the working folder of a process of the application. Undefined for a member of a cluster. */
+export function projectFolderOf(
+  name: string,
+  topology: Pick<ReportedTopology, 'processes'> | undefined,
+): string | undefined {
+  return topology?.processes.find((process) => process.name === name && process.type === 'service')?.cwd;
+}

@@ -23,6 +23,8 @@ export class ExploreScreen implements SearchListener {
   readonly #isLive: boolean;
   readonly #hasColour: boolean;
   readonly #startMs = performance.now();
+  /** A further finding with one of these fixes gets only its title. */
+  readonly #explainedFixes = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
 
   /** A quiet screen shows only warnings, because standard output is for programs. */
@@ -52,6 +54,9 @@ export class ExploreScreen implements SearchListener {
 
   found(finding: Finding): void {
     this.note(findingLine(finding), finding.isNote ? undefined : finding.outcome);
+    const id = finding.fix?.shared?.id;
+    if (id !== undefined && this.#explainedFixes.has(id)) return;
+    if (id !== undefined) this.#explainedFixes.add(id);
     for (const line of detailLines(finding)) this.note(line);
   }
 

@@ -7,3 +7,4 @@ import { join } from 'node:path';
 export const programsFolder = __dirname;
 
 export const examplesFolder = join(programsFolder, '..', 'examples', 'chaos');
+export const manualFolder = join(programsFolder, '..', 'docs');

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, expect, it } from 'vitest';
+import { settleWithinDefault } from '../../src/chaos/scenario/parse-action.ts';
 import { listAllCommands } from '../../src/cli/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
 import { forDefaultMs, outDefault } from '../../src/cli/commands/chaos-explore.ts';
@@ -74,6 +75,8 @@ const comparisons: Readonly<Record<string, Comparison>> = {
   'reset deadline': isTime(defaultTimeoutMs),
   'attach lines': (shown) => shown === String(linesBefore),
   'chaos explore for': isTime(forDefaultMs),
+  'chaos explore settle-within': (shown) => shown === settleWithinDefault,
+  'chaos init settle-within': (shown) => shown === settleWithinDefault,
   'chaos explore out': (shown) => shown === outDefault,
   'tour lang': (shown) => shown === 'that of the locale' && languageOf({ LANG: 'zh_CN.UTF-8' }) === 'zh',
   'export app': (shown) => unit.includes(`PartOf=${shown}`),

@@ -34,20 +34,21 @@ export function callDiagram({ action, reported, calls, writes }: CallSequence): 
   const boxes = [...groupBy(rows, ({ transaction }) => transaction)].flatMap(([transaction, [first, ...rest]]) => {
     if (transaction === undefined || first === undefined) return [];
     const [top, bottom] = [yOf(rows.indexOf(first)), yOf(rows.indexOf(rest.at(-1) ?? first) + 1)];
-    const width = Math.abs(xOf(first.server) - xOf(first.caller)) + 2 * size.box;
-    return html`<rect x="${xOf(names[leftOf(first)]) - size.box}" y="${top - 3}" width="${width}" height="${bottom - top - 4}" rx="5"/>`;
+    const boxWidth = Math.abs(xOf(first.server) - xOf(first.caller)) + 2 * size.box;
+    return html`<rect x="${xOf(names[leftOf(first)]) - size.box}" y="${top - 3}" width="${boxWidth}" height="${bottom - top - 4}" rx="5"/>`;
   });
-  const height = yOf(rows.length);
+  const [width, height] = [xOf(names.at(-1)) + margin, yOf(rows.length)];
+  const hit = calls.filter(({ fault }) => fault).map((call) => ` The fault hit call ${titleOf(call)}.`);
   const whole = [
     ...calls.map(titleOf),
     ...rows.filter(({ type }) => type === 'missing' || type === 'doubled').map(({ text }) => text),
   ];
   const isAbridged = whole.some((line) => line.length > textCharsMax || !rows.some(({ text }) => text === line));
   const description = rows.map(({ caller, server, text }) => `${caller} to ${server}: ${text}`).join('; ');
-  return html`<figure class="calls" tabindex="0"><svg role="img" aria-label="${description}" width="${xOf(names.at(-1)) + margin}" height="${height}">
+  return html`<figure class="calls"><svg role="img" aria-label="${description}" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">
 ${boxes}${names.map((name) => html`<text class="name" x="${xOf(name)}" y="16">${name}</text><path class="life" d="M${xOf(name)} 24V${height}"/>`)}
 ${rows.map((row, at) => html`<g class="${row.type}" transform="translate(0 ${yOf(at)})">${drawRow(row, xOf(row.caller), xOf(row.server))}</g>\n`)}</svg>
-<figcaption class="note">${action} ${reported}. Solid arrows are requests, and dashed ones are responses.${boxes.length === 0 ? '' : ' Boxes are transactions.'}</figcaption></figure>
+<figcaption class="note">${action} ${reported}.${hit} Solid arrows are requests, and dashed ones are responses.${boxes.length === 0 ? '' : ' Boxes are transactions.'}</figcaption></figure>
 ${isAbridged ? html`<details><summary>Each call in full</summary><pre>${whole.join('\n')}</pre></details>` : null}`;
 }
 

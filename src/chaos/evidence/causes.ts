@@ -47,6 +47,21 @@ export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'chec
   return (['failed', 'inconclusive'] as const).flatMap((outcome) => all.filter((cause) => cause.outcome === outcome));
 }
 
+/** Like `causesOf`, but leaves out the step of an action if a check has the same failure. */
+export function distinctCausesOf(result: Pick<ScenarioResult, 'steps' | 'checks'>): readonly Cause[] {
+  return causesOf(result).filter(
+    ({ step, detail }) => step?.action !== 'action' || !result.checks.some((check) => check.detail === detail),
+  );
+}
+
+/** Says what the last `stale-primary` had left behind. A crash at its reset explains why no connection has followed. */
+export function aftermathLines({ kind }: Cause, { faults = [] }: Pick<ScenarioResult, 'faults'>): readonly string[] {
+  const { command, aftermath } = faults.findLast((fault) => fault.aftermath !== undefined) ?? {};
+  const isCrash = kind === 'process' || kind === 'application';
+  if (aftermath === undefined || (isCrash && aftermath.readOnly.connections === 0)) return [];
+  return [`at the end of ${command}, ${aftermath.summary}`];
+}
+
 function stepCause(step: StepResult): Cause {
   const { text, line, outcome, detail, when, startMs, endMs } = step;
   return {

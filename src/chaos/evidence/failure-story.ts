@@ -26,7 +26,7 @@ import {
   sinceStart,
   spanOf,
 } from '../result/result.ts';
-import { type Cause, causesOf } from './causes.ts';
+import { aftermathLines, type Cause, causesOf } from './causes.ts';
 
 export interface FailureStory {
   /** One short line. */
@@ -65,16 +65,14 @@ export function failureStory(result: ScenarioResult, check?: string): FailureSto
       ?.witness ?? [];
   const operations = witness.length === 0 ? [] : operationLines(witness, result);
   const members = cause.witness.length === 0 ? memberLines(result, when) : [];
-  const aftermaths = (result.faults ?? []).flatMap(({ command, aftermath }) =>
-    aftermath === undefined ? [] : `observed: at the end of ${command}, ${aftermath.summary}`,
-  );
+  const aftermaths = aftermathLines(cause, result).map((line) => `observed: ${line}`);
   const room = Math.max(1, Math.min(diskLinesMax, evidenceLinesMax - operations.length - members.length));
 
-  const others = failed.filter((other) => other !== cause).map(otherLine);
+  const others = failed.filter((other) => other !== cause && !isSameAction(other, cause)).map(otherLine);
   return {
     title: `${subjectOf(cause)} has failed`,
     operations,
-    observed: [...members, ...aftermaths.slice(-1), ...firstLines(diskLines(result, when), room)],
+    observed: [...members, ...aftermaths, ...firstLines(diskLines(result, when), room)],
     others: firstLines(others, othersMax),
   };
 }
@@ -199,6 +197,11 @@ function diskLines({ disks = [], faults = [] }: ScenarioResult, when: Span | und
   return tellingCutLines(
     disks.filter(({ process }) => !later.some(({ command }) => command.split(' ').includes(process))),
   );
+}
+
+/** The step of an action repeats the failure of the action's check. */
+function isSameAction(a: Cause, b: Cause): boolean {
+  return a.detail === b.detail && [a, b].some(({ step }) => step?.action === 'action');
 }
 
 function otherLine({ name, detail }: Cause): string {

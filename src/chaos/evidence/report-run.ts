@@ -1,6 +1,6 @@
 /** Draws the run over time: who led, faults, which processes were running, probes, throughput and latency. Pure. */
 
-import type { ProbeResult, Span } from '../result/result.ts';
+import type { ActionSpan, ProbeResult, Span } from '../result/result.ts';
 import type { LoadBucket, LoadSeries } from './load-series.ts';
 import { html, type Markup } from './markup.ts';
 import { type FaultBand, hasCluster, leadershipText, type Story } from './story.ts';
@@ -22,16 +22,19 @@ export interface RunFigure {
   readonly story: Story | null;
   readonly load: LoadSeries | null;
   readonly probes: readonly ProbeResult[];
+  readonly actions: readonly ActionSpan[];
   /** When the operations of failed checks took place. */
   readonly failures: readonly Span[];
 }
 
 export function runFigure(figure: RunFigure): Markup {
-  const { scale, story, load, probes, failures } = figure;
+  const { scale, story, load, probes, actions, failures } = figure;
   const gaps = story?.leaderless ?? [];
   const rows = [
     ...(story === null ? [] : storyRows(story, scale)),
-    ...probes.map((probe) => row(probe.name, [...bands(scale, [probe], 'holds'), ...bands(scale, probe.bad, 'found')])),
+    ...[...probes, ...actions].map((one) =>
+      row(one.name, [...bands(scale, [one], 'holds'), ...bands(scale, one.bad, 'found')]),
+    ),
     ...(failures.length === 0 ? [] : [row('Failures', bands(scale, failures, 'witness'))]),
     ...(load === null ? [] : [throughputRow(load, scale), latencyRow(load, scale)]),
   ];
@@ -184,7 +187,7 @@ function roundUp(value: number): number {
 }
 
 /** Says what the figure shows, for those who do not see it. */
-function describe({ story, load, probes }: RunFigure): string {
+function describe({ story, load, probes, actions }: RunFigure): string {
   const parts: string[] = [];
   if (story !== null && hasCluster(story)) {
     const { leaders } = story;
@@ -194,6 +197,7 @@ function describe({ story, load, probes }: RunFigure): string {
   if (story !== null) parts.push(`${story.faults.length} faults.`);
   for (const { name, bad } of probes)
     parts.push(`Probe ${name} ${bad.length === 0 ? 'always held' : 'did not always hold'}.`);
+  for (const { name, bad } of actions) parts.push(`Action ${name} ${bad.length === 0 ? 'always worked' : 'was down'}.`);
   if (load !== null) {
     const sum = (pick: (bucket: LoadBucket) => number) =>
       load.buckets.reduce((total, bucket) => total + pick(bucket), 0);
@@ -204,7 +208,7 @@ function describe({ story, load, probes }: RunFigure): string {
   return parts.join(' ');
 }
 
-function legend({ story, load, probes, failures }: RunFigure): Markup {
+function legend({ story, load, probes, actions, failures }: RunFigure): Markup {
   const entry = (type: string, text: string) => html`<li><i class="${type}"></i>${text}</li>`;
   const lanes = story === null ? [] : [...story.members, ...story.others];
   const hasPaused = lanes.some(({ paused }) => paused.length > 0);
@@ -217,6 +221,8 @@ ${hasPaused ? entry('paused', 'is paused') : null}
 ${story === null || story.leaderless.length === 0 ? null : entry('nobody', 'nobody leads')}
 ${probes.length === 0 ? null : entry('holds', 'probe holds')}
 ${probes.some(({ bad }) => bad.length > 0) ? entry('found', 'probe does not hold') : null}
+${actions.length === 0 ? null : entry('holds', 'action works')}
+${actions.some(({ bad }) => bad.length > 0) ? entry('found', 'action is down') : null}
 ${failures.length === 0 ? null : entry('witness', 'operations of a failed check')}
 ${load === null ? null : [entry('calm', 'answered'), entry('lost', 'failed, or no answer'), entry('line mid', 'median latency'), entry('line slow', '99th percentile')]}
 ${story?.faults.slice(0, keyedFaultsMax).map(({ id, text }) => html`<li><b>${id}</b> ${text}</li>`) ?? null}

@@ -16,13 +16,13 @@ a{color:inherit;text-underline-offset:.2em;text-decoration-color:var(--soft)}
 :focus-visible{outline:2px solid var(--lead);outline-offset:2px}
 code,pre{font:.875em/1.5 ui-monospace,SFMono-Regular,Menlo,Consolas,"DejaVu Sans Mono",monospace}
 pre{margin:.5rem 0;padding:.75rem 1rem;background:var(--panel);border-radius:.4rem;white-space:pre-wrap}
-.output{font-size:.8rem}
+.output{font-size:.8rem}.command{white-space:pre;overflow-x:auto}
 .verdict{margin:.35rem 0 0;font-size:1.15rem}
 .facts,.note{color:var(--soft);font-size:.9rem}
 .passed,.failed,.inconclusive{font-weight:650;white-space:nowrap}
 .passed{color:var(--good)}.failed{color:var(--bad)}.inconclusive{color:var(--warn)}
 figure{margin:1rem 0 0}
-.calls{overflow-x:auto}.calls text{fill:var(--ink);font:12px ui-monospace,Menlo,Consolas,monospace}
+.calls svg{max-width:100%;height:auto}.calls text{fill:var(--ink);font:12px ui-monospace,Menlo,Consolas,monospace}
 .calls .name{font-weight:700;text-anchor:middle}.calls .folded text{fill:var(--soft)}.calls text.hit{fill:var(--bad);font-weight:700}
 .calls rect{fill:var(--panel);stroke:var(--calm)}.calls .committed text{fill:var(--good)}
 .calls .missing text,.calls .doubled text{fill:var(--bad);font-weight:700}.calls .missing path{stroke:var(--bad);stroke-dasharray:2 3}
@@ -39,7 +39,7 @@ figure{margin:1rem 0 0}
 .down{background:var(--paper);border:1px dashed var(--soft);border-width:1px 0;opacity:.7}
 .paused{background:repeating-linear-gradient(90deg,var(--soft) 0 2px,var(--paper) 2px 5px);opacity:.8}
 .runs{background:var(--calm)}.holds{background:var(--good)}.track .runs,.track .holds{top:.4rem;bottom:.4rem}
-.fault{background:var(--fault);color:var(--on-fault);border-radius:.15rem}
+.fault{background:var(--fault);box-shadow:inset 0 0 0 1px var(--warn);min-width:3px!important;color:var(--on-fault);border-radius:.15rem}
 .nobody{background:var(--warn);border-radius:.15rem;top:.3rem!important;bottom:.3rem!important}
 .found,.witness{background:var(--bad);min-width:3px!important;border-radius:.15rem}.track .found{box-shadow:-1px 0 var(--paper)}
 .witness{background:var(--ink)}

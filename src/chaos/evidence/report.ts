@@ -1,7 +1,7 @@
 /** Writes the report of a scenario: one HTML file that needs nothing else, neither a network nor a script. */
 
 import { createHash } from 'node:crypto';
-import { counted } from '../../base/english.ts';
+import { counted, firstOf } from '../../base/english.ts';
 import { qualifierLine } from '../../base/qualifier.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
@@ -18,7 +18,16 @@ import {
 } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
 import { callDiagram } from './call-diagram.ts';
-import { type Cause, causeNotes, causesOf, excerptLines, outputTitle, rerunCommand, rerunPlace } from './causes.ts';
+import {
+  aftermathLines,
+  type Cause,
+  causeNotes,
+  distinctCausesOf,
+  excerptLines,
+  outputTitle,
+  rerunCommand,
+  rerunPlace,
+} from './causes.ts';
 import type { Election } from './elections.ts';
 import { warningsClause } from './headline.ts';
 import type { LoadSeries } from './load-series.ts';
@@ -34,12 +43,16 @@ const stretchMax = 6;
 
 /** Longer tables are cut. `result.json` and the recording have everything. */
 const rowsMax = 200;
+const titleFaultsMax = 2;
 
 export interface PagePlace {
   /** The page of a search is in the folder above. */
   readonly isOfSearch?: boolean;
   /** For one trial of a sweep: the name of the neighbouring folder that has the logs. */
   readonly sweep?: string;
+  /** The finding that the run belongs to, and its item in the page of the search. */
+  readonly title?: string;
+  readonly item?: { readonly number: number; readonly anchor: string };
 }
 
 export interface ReportData extends PagePlace {
@@ -53,13 +66,24 @@ export interface ReportData extends PagePlace {
   readonly files: readonly string[];
 }
 
-export function reportHtml({ result, story, elections, load, files, isOfSearch, sweep }: ReportData): string {
-  const { name, outcome, checks, startMs, durationMs, probes = [], output = [], qualifiers = [] } = result;
+export function reportHtml(report: ReportData): string {
+  const { result, story, elections, load, files, isOfSearch, sweep, item } = report;
+  const name = report.title ?? (isOfSearch ? trialTitle(result) : result.name);
+  const {
+    actionSpans: actions = [],
+    outcome,
+    checks,
+    startMs,
+    durationMs,
+    probes = [],
+    output = [],
+    qualifiers = [],
+  } = result;
   const excused = wrongAnswerLines(probes);
   const scale = new TimeScale({ fromMs: startMs, toMs: startMs + durationMs });
-  const blamed = causesOf(result);
+  const blamed = distinctCausesOf(result);
   const failures = blamed.flatMap(({ witness }) => spanOf(witness) ?? []);
-  const hasRun = story !== null || load !== null;
+  const hasRun = story !== null || load !== null || actions.length > 0;
   const data = JSON.stringify(momentData(story, load, probes, scale.fromMs, scale.toMs)).replace(/</g, '\\u003c');
   const page = html`<!doctype html>
 <html lang="en">
@@ -72,11 +96,12 @@ export function reportHtml({ result, story, elections, load, files, isOfSearch, 
 </head>
 <body>
 <header>
-${isOfSearch ? html`<p class="note"><a href="../report.html">← the search</a></p>` : null}
-${heading(result, blamed)}
+${isOfSearch ? html`<p class="note"><a href="../report.html${item === undefined ? '' : `#${item.anchor}`}">← ${item === undefined ? '' : `item ${item.number} of `}the search</a></p>` : null}
+${heading({ ...result, name }, blamed)}
 </header>
 <main>
 ${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, result, true))}${blamed.slice(1).map((check) => failure(check, result, false))}</section>`}
+${outcome === 'inconclusive' ? section('advice', 'What to do', advice(blamed)) : null}
 ${qualifiers.length === 0 ? null : section('warnings', 'Warnings and hints', html`<ul>${qualifiers.map((item) => html`<li>${withCode(qualifierLine(item))}</li>`)}</ul>`)}
 ${result.checks.flatMap(({ race }, at) => (race ? section(`race-${at}`, 'Race', html`<pre>${raceLines(race).join('\n')}</pre>`) : []))}
 ${result.calls === undefined ? null : section('calls', 'Calls', callDiagram(result.calls))}
@@ -84,15 +109,15 @@ ${
   hasRun
     ? html`<section aria-labelledby="run"><h2 id="run">The run</h2>
 ${story === null || !hasCluster(story) ? null : html`<p>${leadershipText(story)}</p>`}
-${runFigure({ scale, story, load, probes, failures })}
-<div class="moment" hidden><input type="range" min="0" max="1000" value="${Math.round(10 * scale.percentOf((failures[0] ?? probes.flatMap(({ bad }) => bad)[0] ?? story?.leaderless[0])?.fromMs ?? scale.fromMs))}" aria-label="Moment of the run"><output></output></div>
+${runFigure({ scale, story, load, probes, actions, failures })}
+<div class="moment" hidden><input type="range" min="0" max="1000" value="${Math.round(10 * scale.percentOf((failures[0] ?? [...probes, ...actions].flatMap(({ bad }) => bad)[0] ?? story?.leaderless[0])?.fromMs ?? scale.fromMs))}" aria-label="Moment of the run"><output></output></div>
 ${load === null ? null : html`<p class="note">Each point of a chart stands for ${durationText(load.widthMs)}.</p>`}
 </section>`
     : null
 }
-${section('checks', 'Checks', checkTable(checks))}
+${section('checks', 'Checks', html`${missedFault(blamed) ? html`<p class="note">The fault had no effect, so the checks that passed prove nothing about it.</p>` : null}${checkTable(checks)}`)}
 ${excused.length === 0 ? null : section('excused', 'Tolerated failures of probes', html`<pre>${excused.join('\n')}</pre>`)}
-${result.steps.length === 0 ? null : section('steps', 'Steps', stepTable([...result.steps, ...finalHeal(result)], startMs))}
+${result.steps.length === 0 ? null : section('steps', 'Steps', stepTable([...result.steps.map((step) => atInjection(step, result)), ...finalHeal(result)], startMs))}
 ${story === null || story.faults.length === 0 || result.steps.length > 0 ? null : section('faults', 'Faults', faultTable(story.faults, startMs))}
 ${elections.length === 0 ? null : section('elections', 'Elections', electionList(elections, Date.parse(result.startedAt)))}
 ${blamed.length > 0 ? null : section('again', 'Run it again', rerun(result))}
@@ -134,6 +159,24 @@ function heading(result: ScenarioResult, [cause, ...others]: readonly Cause[]): 
 <p class="facts">${durationText(durationMs)} on ${when}${cluster} · seed ${seed}${platform}</p>`;
 }
 
+/** Names a run of a search that belongs to no finding. */
+function trialTitle({ faults = [] }: ScenarioResult): string {
+  const commands = [...new Set(faults.map(({ command, partOf }) => partOf?.command ?? command))];
+  return commands.length === 0 ? 'A run without faults' : `A trial of ${firstOf(commands, titleFaultsMax)}`;
+}
+
+function missedFault(causes: readonly Cause[]): boolean {
+  return causes.some(({ step, outcome }) => step?.action === 'fault' && outcome === 'inconclusive');
+}
+
+function advice(causes: readonly Cause[]): Markup {
+  const remedy = missedFault(causes)
+    ? 'Let a probe or an action use the target of the fault while the fault lasts, and run it again. If the application keeps no connection open, none can go silent, and there is nothing to do.'
+    : 'Nothing has failed, but this is no pass. Remove the cause that is named above, and run it again. On a busy machine, run fewer tests at once.';
+  return html`<p>${remedy}</p>
+${causes.some(({ detail }) => /\brelay\b/.test(detail)) ? html`<p class="note">The relay is clusterctl's proxy between the processes. A fault on a link reaches only the TCP connections that pass it.</p>` : null}`;
+}
+
 const words: Readonly<Record<Outcome, string>> = {
   passed: '✓ passed',
   failed: '✕ failed',
@@ -147,8 +190,8 @@ function badge(outcome: Outcome): Markup {
 /** The first cause has everything that a reader needs on the first screen. A long diagram comes after the command. */
 function failure(check: Cause, result: ScenarioResult, isFirst: boolean): Markup {
   const { name, detail, outcome, witness } = check;
-  const { faults = [], excerpts = [] } = result;
-  const aftermaths = isFirst ? faults.flatMap(({ aftermath }) => aftermath?.summary ?? []).slice(-1) : [];
+  const { excerpts = [] } = result;
+  const aftermaths = isFirst ? aftermathLines(check, result) : [];
   const quotes = isFirst && witness.length === 0 && excerpts.length > 0;
   return html`<h3>${name} ${outcome === 'failed' ? null : badge(outcome)}</h3>
 <p>${withCode(detail)}</p>${[...causeNotes(check, result), ...aftermaths].map((text) => html`<p class="note">${text}</p>`)}
@@ -164,11 +207,16 @@ function rerun(result: ScenarioResult): Markup {
 
 type ShownStep = Pick<StepResult, 'startMs' | 'text' | 'outcome' | 'detail'>;
 
+/** A fault step first waits for the application, so it is shown when its fault began, as in the timeline. */
+function atInjection(step: StepResult, { faults = [] }: ScenarioResult): ShownStep {
+  const fault = faults.find(({ fromMs }) => step.startMs <= fromMs && fromMs <= step.endMs);
+  return step.action === 'fault' && fault !== undefined ? { ...step, startMs: fault.fromMs } : step;
+}
+
 /** Returns the heal of the faults that no step and no duration has ended, as a step. */
-function finalHeal({ steps, faults = [] }: ScenarioResult): readonly ShownStep[] {
-  const endMs = Math.max(...steps.map((step) => step.endMs));
+function finalHeal({ faults = [], finalHealMs = Number.POSITIVE_INFINITY }: ScenarioResult): readonly ShownStep[] {
   const open = faults.filter(
-    ({ type, command, toMs }) => toMs >= endMs && type !== 'silence' && !command.includes(' --for '),
+    ({ type, command, toMs }) => toMs >= finalHealMs && type !== 'silence' && !command.includes(' --for '),
   );
   if (open.length === 0) return [];
   const startMs = Math.max(...open.map(({ toMs }) => toMs));

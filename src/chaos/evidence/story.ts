@@ -71,11 +71,13 @@ export function storyOf(records: readonly RecordingRecord[], endMs: number): Sto
 function faultBands(events: readonly RunEvent[], endMs: number): FaultBand[] {
   return events.flatMap((event) => {
     if (event.type !== 'fault-injected') return [];
-    const { id, text } = event.fault;
+    const { id, text, type } = event.fault;
     const effective = events.find((one) => one.type === 'fault-effective' && one.id === id);
     const healed = events.find((one) => one.type === 'fault-healed' && one.id === id);
     const afterMs = effective?.type === 'fault-effective' ? effective.afterMs : null;
-    return [{ id, text, afterMs, fromMs: event.atMs, toMs: healed?.atMs ?? endMs }];
+    // Silenced connections never work again.
+    const toMs = type === 'silence' ? endMs : (healed?.atMs ?? endMs);
+    return [{ id, text, afterMs, fromMs: event.atMs, toMs }];
   });
 }
 

@@ -46,6 +46,10 @@ export interface ScenarioResult {
   readonly checks: readonly CheckResult[];
   /** What each probe has seen. A probe's verdict is among the checks. Absent if the scenario could not run. */
   readonly probes?: readonly ProbeResult[];
+  /** When each action has run. Absent if none has. */
+  readonly actionSpans?: readonly ActionSpan[];
+  /** When the run began to heal the faults that its steps had left active. Absent if the run has ended earlier. */
+  readonly finalHealMs?: number;
   /** The faults in the order in which they began. Absent if the scenario could not run. */
   readonly faults?: readonly FaultPeriod[];
   /** The last lines of the processes that may explain the outcome. Empty or absent if the scenario passed. */
@@ -133,6 +137,13 @@ export interface ProbeResult extends Span {
   readonly excused?: WrongAnswers | undefined;
 }
 
+/** An action, from its first execution to its last. */
+export interface ActionSpan extends Span {
+  readonly name: string;
+  /** Each series of failed executions, and the time in which executions have lacked their writes. */
+  readonly bad: readonly Span[];
+}
+
 /** The attempts of a probe. `excused` are the failed or slow attempts that did not count, because of a fault. */
 export interface ResponseCounts {
   readonly all: number;
@@ -212,6 +223,7 @@ export type CheckKind =
   | 'atomic'
   | 'race'
   | 'process'
+  | 'pool'
   | 'application'
   | 'assertion'
   | 'assertions'
@@ -280,6 +292,8 @@ interface CheckDetails {
   readonly staysDown?: true;
   /** Set if a kept connection has refused two writes after the limit, which a busy machine does not explain. */
   readonly isCertain?: true;
+  /** The process that makes the first call of a failed action, if that is known. */
+  readonly handler?: string;
   /** Set if the check has no limit, so that the check only reports a figure. */
   readonly isMeasurement?: true;
   /** The output with which a crashed process has said why it exited. */

@@ -9,6 +9,7 @@ import type { StepContext } from './context/step-context.ts';
 import { checkAnswers } from './expect/answers.ts';
 import { LeaderChecks } from './expect/leader-checks.ts';
 import type { ScenarioLoad } from './loads/scenario-load.ts';
+import { checkPools } from './probes/pool-check.ts';
 import type { Probes } from './probes/probes.ts';
 import type { ScenarioRequest } from './request.ts';
 import { checkRecovery, untilStable, type Watchers } from './steps/recovery.ts';
@@ -49,6 +50,7 @@ export function checksOf(performance: Performance): readonly Check[] {
     // Probes end before the history is checked, because that check keeps this thread busy and would look like an
     // outage.
     probesCheck(performance),
+    { judge: ({ hasFailed }) => (hasFailed ? [] : checkPools(scenario, context)) },
     failovers,
     ...(scenario.expect.hasMonotonicTerms ? [termCheck(context, scenario.expect.progress && performance.load)] : []),
     new LeaderChecks(scenario.expect, context, impact),

@@ -27,7 +27,7 @@ import {
 import { holdMs } from '../scenario/ending.ts';
 import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
-import type { ReportedTopology } from '../topology.ts';
+import { projectFolderOf, type ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
 import { type Check, type EarlyEnd, isReported, type Shutdown } from './check.ts';
 import { checksOf } from './checks.ts';
@@ -157,6 +157,7 @@ class ScenarioRun {
   /** Who called whom in a fair scenario, while the connections were still open. */
   #topology: ReportedTopology | null = null;
   #interruption: EarlyEnd | undefined;
+  #finalHealMs: number | undefined;
   /** Aborted when a member has crashed that the remaining steps need. */
   readonly #memberLost = new AbortController();
   /** The details of the crashes that were shown when they happened. */
@@ -396,9 +397,12 @@ class ScenarioRun {
     if (scenario.steps[0]?.action.type !== 'action') await this.#untilStarted();
     await (this.#request.drive?.(this.#actions, (violation) => this.#resultWith(violation)) ??
       this.#carryOut(scenario.steps));
+    // The topology of a run without faults must have the processes that start slowly.
+    if (this.#isBaseline && scenario.awaitCalls === true && !this.#steps.hasStopped) await this.#untilStarted();
     await this.#disks.enter('end');
     await this.#holdLastFault();
     progress.begin('heal', 0);
+    this.#finalHealMs = this.#context.clock.monotonicMs();
     const healed = await this.#steps.heal(interrupted);
     if (interrupted.aborted) return this.#judge();
     if (this.#run.refusal !== null) return;
@@ -496,7 +500,7 @@ class ScenarioRun {
   }
 
   result(checks: readonly CheckResult[] = this.#checks): ScenarioResult {
-    const { shownTrial } = this.#actions;
+    const { shownTrial, spans: actionSpans } = this.#actions;
     const { scenario, file, seed, flags } = this.#request;
     const steps = this.#steps.results.map((step) => {
       const loss = step.outcome === 'failed' ? this.#lossBefore(step.endMs) : null;
@@ -525,6 +529,8 @@ class ScenarioRun {
       steps,
       checks,
       probes: this.#probes.results,
+      ...(actionSpans.length > 0 && { actionSpans }),
+      ...(this.#finalHealMs !== undefined && { finalHealMs: this.#finalHealMs }),
       faults: this.#context.faults.periods,
       ...(electionTimeoutMs !== null && { electionTimeoutMs }),
       ...(disks.length > 0 && { disks }),
@@ -581,7 +587,13 @@ class ScenarioRun {
     const logs = [...names].map((name) => ({ name, parts: this.#logs.linesAround(name, sizes[name] ?? 0) }));
     return logExcerpts(
       logs.map(({ name, parts: [lines] }) => ({ name, lines })),
-      logs.map(({ name, parts: [, lines] }) => ({ name, lines })),
+      logs.map(({ name, parts: [, lines] }) => ({
+        // After a trial, the last line is from a later execution than the faulted one.
+        ...(this.#actions.shownTrial && { untilVerdict: [] }),
+        name,
+        lines,
+        project: projectFolderOf(name, topologyOf(this.#run)),
+      })),
       crashed,
     );
   }

@@ -1,5 +1,6 @@
 /** Writes the scenario that `--action` stands for. Pure. */
 import { Document } from 'yaml';
+import { formatMs } from '../../faults/model/words.ts';
 import type { Answers } from './answers.ts';
 import { givenAnswers } from './answers.ts';
 
@@ -11,12 +12,14 @@ export const actionsFile = 'actions.yaml';
 export interface ActionCommands {
   readonly commands: readonly string[];
   readonly prepare: string | null;
+  /** Null for the default. */
+  readonly settleWithinMs: number | null;
   readonly answers: Answers;
 }
 
 /** `cwd` leads from the scenario to the folder of the commands, and `procfile` from there to the Procfile. */
 export function scenarioOfCommands(
-  { commands, prepare, answers }: ActionCommands,
+  { commands, prepare, settleWithinMs, answers }: ActionCommands,
   { procfile, cwd = '', races }: { readonly procfile: string; readonly races?: true; readonly cwd?: string },
 ): string {
   const given = givenAnswers(answers);
@@ -29,6 +32,7 @@ export function scenarioOfCommands(
     document.setIn(['actions', name], {
       ...(prepare !== null && { prepare }),
       exec,
+      ...(settleWithinMs !== null && { settleWithin: formatMs(settleWithinMs) }),
       atomic: given.length === 0 || inline(Object.fromEntries(given)),
     });
   }

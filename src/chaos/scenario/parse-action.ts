@@ -6,8 +6,10 @@ import { type Answers, mergedAnswers } from './answers.ts';
 import { requestChecks } from './parse-probes.ts';
 import type { ActionPlan } from './scenario.ts';
 
+export const settleWithinDefault = '10s';
+
 export function actionOf(name: string, raw: RawAction): ActionPlan {
-  const { http, status, timeout = http === undefined ? '1m' : '10s', settleWithin = '10s' } = raw;
+  const { http, status, timeout = http === undefined ? '1m' : '10s', settleWithin = settleWithinDefault } = raw;
   const [check] = requestChecks(raw);
   invariant(check !== undefined, 'an action has http or command');
   return {

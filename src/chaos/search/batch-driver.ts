@@ -64,6 +64,16 @@ export class BatchDriver implements Driver {
     const added = this.ledger.add([...promoted, ...this.#savedVariations(proposals)]);
     this.isPlanned = true;
     this.#options.onPlan(this.phase.wording.announce(added));
+    this.#includeLaterCallers();
+  }
+
+  /** A pass says nothing about a caller that the trial has left out. A running trial is replanned when it has ended. */
+  #includeLaterCallers(): void {
+    for (const entry of this.ledger.entries) {
+      if (entry.state === 'running' || entry.outcome === 'failed' || entry.exclusion !== undefined) continue;
+      const trial = this.phase.withLaterCallers?.(entry.trial) ?? null;
+      if (trial !== null) this.ledger.replan(entry, trial);
+    }
   }
 
   /** The trial of an earlier finding runs first, and a pass requires that trial. Null for any other trial. */
@@ -195,6 +205,7 @@ export class BatchDriver implements Driver {
       .finally(() => this.#running.delete(batch));
     if (ran === null) ledger.putBack(batch);
     else this.#record(batch, ran);
+    this.#includeLaterCallers();
   }
 
   #record(batch: readonly Entry[], ran: Ran): void {

@@ -6,9 +6,11 @@ import { type FailureStory, failureStory } from '../evidence/failure-story.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { cutLines } from '../result/disk-result.ts';
 import { type ProcessOutput, type ScenarioResult, sinceStart } from '../result/result.ts';
-import { type FailedLog, logExcerpts } from '../runner/logs/log-excerpts.ts';
+import { crashErrorOf, untilLastTrace } from '../runner/logs/crash-error.ts';
+import { exceptionLines, type FailedLog, logExcerpts } from '../runner/logs/log-excerpts.ts';
+import { projectFolderOf } from '../topology.ts';
 import type { Ran } from './lab.ts';
-import type { Symptom } from './symptom.ts';
+import { entryOf, type Symptom } from './symptom.ts';
 
 export interface Explanation {
   /** The status and the start of the body, or a command's output, of the attempt that failed. */
@@ -21,6 +23,8 @@ export interface Explanation {
   readonly story?: FailureStory;
   /** An excerpt of each process's log, the likeliest cause first. */
   readonly log?: readonly ProcessOutput[];
+  /** The error of the process that has failed, and its nearest frame in the project. */
+  readonly exception?: ProcessOutput;
 }
 
 interface Failed {
@@ -28,19 +32,37 @@ interface Failed {
   readonly ran: Ran;
 }
 
-export function explain(failed: Failed, baseline: Ran): Explanation {
+/** `culprits` are the entries of the processes that have failed. */
+export function explain(failed: Failed, baseline: Ran, culprits: readonly string[] = []): Explanation {
   const disk = cutLines(failed.ran.result.disks);
   const { witness, failure, process } = failed.symptom;
   // A run without faults that has failed shows the cause itself.
   const usual = baseline.result.outcome === 'passed' ? baseline.logs : [];
   const story = failureStory(failed.ran.result, failed.symptom.check);
+  const logs = logsByRelevance(failed);
+  const exception = logs
+    .filter(({ name }) => culprits.includes(entryOf(name)))
+    .map((log) => ({ name: log.name, lines: exceptionLines(usual, log) }))
+    .find(({ lines }) => lines.length > 0);
   return {
+    ...(exception && { exception }),
     ...(story !== null && { story }),
     ...(disk.length > 0 && { disk }),
     response: responseText(failure),
     ...(witness !== undefined && { diagram: timeAxis(sinceStart(witness, failed.ran.result)) }),
-    log: witness === undefined ? logExcerpts(usual, logsByRelevance(failed), process) : [],
+    log: witness === undefined ? logExcerpts(usual, logs, process) : [],
   };
+}
+
+/** Returns the exception of each process of the application whose last lines the result of this run quotes. */
+export function exceptionsOf({ result, logs }: Ran): readonly ProcessOutput[] {
+  return (result.output ?? []).flatMap(({ name }) => {
+    const project = projectFolderOf(name, result.topology);
+    const lines = untilLastTrace(logs.find((log) => log.name === name)?.lines ?? []);
+    return project === undefined || crashErrorOf(lines) === undefined
+      ? []
+      : { name, lines: exceptionLines([], { name, lines, project }) };
+  });
 }
 
 /** Order: the failed process, then callers, then servers. An etcd is quoted only if it crashed. */
@@ -52,11 +74,13 @@ function logsByRelevance({ symptom, ran: { result, logs } }: Failed): readonly F
   const names = new Set([symptom.process, ...probed, ...callers, ...others]);
   return [...names]
     .flatMap((name) => logs.find((log) => log.name === name) ?? [])
-    .map((log) => withVerdict(log, result));
+    .map((log) => ({ ...withVerdict(log, result), project: projectFolderOf(log.name, result.topology) }));
 }
 
 /** The log of a probed process continues after the verdict, because it may log an error after its response. */
-function withVerdict(log: ProcessOutput, { probes = [], output = [] }: ScenarioResult): FailedLog {
+function withVerdict(log: ProcessOutput, { probes = [], output = [], calls }: ScenarioResult): FailedLog {
+  // The last line is from an execution after the faulted one.
+  if (calls !== undefined) return { ...log, untilVerdict: [] };
   if (!probes.some(({ processes }) => processes?.includes(log.name))) return log;
   return { ...log, untilVerdict: output.find(({ name }) => name === log.name)?.lines ?? [] };
 }

@@ -25,6 +25,14 @@ export interface Cause {
   readonly lenient: Set<Cause>;
 }
 
+/** Stands for all failures that one change mends, whichever phases and faults bring them about. */
+export interface SharedFix {
+  /** Present while one of the failures is repeated. Never rejects. */
+  confirmation?: Promise<unknown> | undefined;
+  /** A finding that has failed in each of its repetitions. */
+  confirmed?: FindingRecord | undefined;
+}
+
 type Failed = Pick<Failure, 'symptom' | 'trial'>;
 
 /** Returns the key of a failure's cause, and then the keys of more general causes. */
@@ -40,6 +48,13 @@ export function causeKeysOf({ symptom, trial }: Failed, { shrinking }: Phase): r
 export class Causes {
   /** The causes of crashes with an error are under `null`. */
   readonly #byPhase = new Map<Phase | null, Map<string, Cause>>();
+  readonly #fixes = new Map<string, SharedFix>();
+
+  sharedFix(id: string): SharedFix {
+    const fix = this.#fixes.get(id) ?? {};
+    this.#fixes.set(id, fix);
+    return fix;
+  }
 
   of(failed: Failed, phase: Phase): Cause {
     const [key, ...general] = causeKeysOf(failed, phase);

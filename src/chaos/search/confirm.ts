@@ -156,7 +156,12 @@ class Variants {
 
   async #run(trial: Trial, isRestart = false): Promise<void> {
     const ran = await this.#repeater.repeat(trial, this.#sighting);
-    if (ran === null || (ran.result.outcome === 'inconclusive' && ran.symptoms.length === 0)) return;
+    if (ran === null) return;
+    if (ran.result.outcome === 'inconclusive' && ran.symptoms.length === 0) {
+      const known = this.#recordOf(trial);
+      this.#records.set(this.#keyOf(trial), { ...known, inconclusiveRuns: (known.inconclusiveRuns ?? 0) + 1 });
+      return;
+    }
     const wanted = this.#sighting.symptom;
     // Moves that have shown this crash before still fail, although they may end with another error, such as EPIPE.
     const isKnownToFail = this.#recordOf(trial).failures > 0;

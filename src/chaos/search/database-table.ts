@@ -1,6 +1,7 @@
 /** The table of a search with a row for each database, and a column for each of its faults. Pure. */
 import { displayWidth } from '../../base/display-width.ts';
 import { html, type Markup } from '../evidence/markup.ts';
+import { anchorOf, itemOf, itemsOf } from './items.ts';
 import { type DatabaseCell, databaseFaultTitles, type Exploration, trialMarks } from './result.ts';
 
 const caption = 'the time without writes, or what has failed';
@@ -14,13 +15,14 @@ export function databaseLines(result: Pick<Exploration, 'databases'>): readonly 
   return [`${caption}:`, ...texts.map((row) => `  ${row.map(padded).join('   ').trimEnd()}`)];
 }
 
-/** A failed cell links to the section of its finding. */
+/** A failed cell links to the section of its item. */
 export function databaseTable(result: Pick<Exploration, 'databases' | 'findings'>): Markup | null {
   const { titles, rows } = gridOf(result);
   if (rows.length === 0) return null;
+  const items = itemsOf(result.findings);
   const cellOf = (cell: DatabaseCell | undefined): Markup => {
-    const at = result.findings.findIndex(({ file }) => file === cell?.finding);
-    const content = at < 0 ? textOf(cell) : html`<a href="#finding-${at}">${textOf(cell)}</a>`;
+    const item = itemOf(cell?.finding, items);
+    const content = item === undefined ? textOf(cell) : html`<a href="#${anchorOf(item)}">${textOf(cell)}</a>`;
     return html`<td class="${cell?.outcome ?? ''}">${content}</td>`;
   };
   return html`<table class="databases grid"><caption>Databases: ${caption}</caption>

@@ -1,4 +1,5 @@
 /** What the engine needs from the code that runs the trials of one phase. Pure. */
+import { textsOf } from '../../base/qualifier.ts';
 import { causesOf } from '../evidence/causes.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { Causes } from './causes.ts';
@@ -61,5 +62,6 @@ export interface Driver {
 export function causeText({ result }: Ran): string {
   const steps = result.steps.filter(({ action }) => action !== 'action');
   const [cause] = [...causesOf({ ...result, steps }), ...causesOf(result)];
-  return cause === undefined ? result.outcome : `${cause.name}: ${cause.detail}`;
+  if (cause !== undefined) return `${cause.name}: ${cause.detail}`;
+  return textsOf(result.qualifiers ?? [], 'silent-process')[0] ?? result.outcome;
 }

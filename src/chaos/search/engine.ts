@@ -49,6 +49,8 @@ export interface EngineListener extends FindingListener {
 
 /** A guess at how long the surveys take, with the essential trials that the surveys plan. */
 const surveyedMs = 45_000;
+/** If the run without faults has taken this long, two more such runs cost more than half of a trial. */
+const slowFirstRunMs = 15_000;
 
 export class SearchEngine {
   topology: ReportedTopology;
@@ -60,6 +62,7 @@ export class SearchEngine {
   readonly #list: FindingList;
   readonly #dispatcher: Dispatcher;
   readonly #errors: string[] = [];
+  readonly #isSlowToStart: boolean;
   #totals = noTotals;
   #active: Driver | undefined;
   #isPlanned = false;
@@ -73,6 +76,7 @@ export class SearchEngine {
     const { phases, topology, listener, deadline } = options;
     this.#options = options;
     this.topology = topology;
+    this.#isSlowToStart = deadline.elapsedMs() >= slowFirstRunMs;
     this.#survey = options.survey === undefined ? 'done' : 'waiting';
     if (options.testsOnlyRaft) deadline.dropOvertime();
     const lab: Lab = {
@@ -158,7 +162,7 @@ export class SearchEngine {
           ...(sideBySide?.type === 'unexplained' ? [sideBySide.text] : []),
           ...this.#failuresOutsideTrials(),
         ]),
-        ...qualifiersOf('caveat', [
+        ...qualifiersOf('secondary-failure', [
           ...(sideBySide?.type === 'disturbed' ? sideBySide.failedChecks : []),
           ...violations.secondary(findings).map((text) => `beside another check, ${text}`),
         ]),
@@ -197,11 +201,16 @@ export class SearchEngine {
     };
   }
 
-  /** The first job that could run beside another job gives its place to the check that two stacks work side by side. */
+  /**
+   * The first job that could run beside another job gives its place to the check that two stacks work side by side. If
+   * stacks start slowly, they would delay the first answer by minutes, so the first fault of a database runs before, alone.
+   */
   #afterSideBySide(job: RunnableJob): RunnableJob {
     const { jobLimit, deadline } = this.#options;
     const isKnown = this.#sideBySide !== undefined || jobLimit === undefined || jobLimit.jobs === 1;
     if (isKnown || job.isExclusive || deadline.leftForStepsMs() === 0) return job;
+    if (job.priority === 'first' && this.#isSlowToStart && this.#active === undefined)
+      return { ...job, isExclusive: true };
     return { ...job, isExclusive: true, run: () => this.#checkSideBySide(jobLimit) };
   }
 

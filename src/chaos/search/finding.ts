@@ -1,18 +1,21 @@
 /** Turns a failure into the finding that the user reads, and decides whether the finding fails the search. Pure. */
 
 import { answersLine } from '../scenario/answers.ts';
+import { fixOf } from './fix.ts';
 import type { Failure, Phase } from './phase.ts';
 import type { Finding } from './result.ts';
 import type { Symptom } from './symptom.ts';
 
 /** `fileOf` returns the path for a scenario with this name. */
 export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string) => string): Finding {
-  const { trial, symptom, ran, runs, failures, isRepeated } = failure;
+  const { trial, symptom, ran, runs, failures, isRepeated, inconclusiveRuns, confirmedBy } = failure;
+  const fix = fixOf(failure, phase);
   const { check, detail, writes, race } = symptom;
   const { name, ...text } = phase.wording.explain(failure);
   return {
     ...text,
-    outcome: isRepeated || !mayBeSlowness(symptom) ? 'failed' : 'inconclusive',
+    ...(fix && { fix }),
+    outcome: isRepeated || confirmedBy !== undefined || !mayBeSlowness(symptom) ? 'failed' : 'inconclusive',
     severity: symptom.severity,
     check,
     detail,
@@ -20,6 +23,8 @@ export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string)
     runs,
     failures,
     repeated: isRepeated,
+    ...(inconclusiveRuns !== undefined && { inconclusiveRuns }),
+    ...(confirmedBy !== undefined && { confirmedBy }),
     file: fileOf(name),
     evidence: ran.evidence,
     ...(race && { race }),

@@ -4,6 +4,7 @@
  *   sighting     a failed check that `sighted-symptoms.ts` has chosen. The running trial is the suspect.
  *      │ a reliable finding has the same cause, or another phase is repeating it → that finding stands for the sighting
  *   draft        its scenario is saved at once, with all moves of the stack
+ *      │ a reliable finding has the same fix → the draft becomes a finding without repetitions
  *      │ `confirm.ts` repeats and shrinks the moves on fresh stacks. Later sightings of the cause wait.
  *   failure      the fewest moves that fail alike, with their failure rate
  *      │ the same work fails without faults, or the shrunk failure has a known cause → the draft is withdrawn
@@ -21,9 +22,10 @@
 
 import { err, ok, type Result } from '../../base/result.ts';
 import { culpritOf } from './blame.ts';
-import type { Cause, Causes } from './causes.ts';
-import { confirm, isAsReliable, type Repeater, unconfirmed } from './confirm.ts';
+import type { Cause, Causes, SharedFix } from './causes.ts';
+import { confirm, isAsReliable, type Repeater, runsWanted, unconfirmed } from './confirm.ts';
 import type { FindingList, FindingRecord } from './finding-list.ts';
+import { fixOf } from './fix.ts';
 import type { Ran, Script } from './lab.ts';
 import type { TrialLedger, Verdict } from './ledger.ts';
 import type { Entry, Failure, Sighting } from './phase.ts';
@@ -137,7 +139,7 @@ export class Findings {
     /** The other failures that the repetitions show. */
     const others: Sighting[] = [];
     this.confirming++;
-    const done = this.#confirm(sighting, cause, others).finally(() => {
+    const done = this.#confirmUnlessKnown(sighting, cause, others).finally(() => {
       cause.confirmation = undefined;
       cause.rival = undefined;
       this.confirming--;
@@ -176,8 +178,38 @@ export class Findings {
     return !isAmbiguous && (this.#isReliable(known) || !this.#options.hasTime());
   }
 
-  #isReliable({ isRepeated, failures, runs }: Failure): boolean {
+  #isReliable({ isRepeated, failures, runs, confirmedBy }: Failure): boolean {
+    if (confirmedBy !== undefined) return true;
     return isRepeated && (failures === runs || !this.#options.phase.shrinking.isDeterministic);
+  }
+
+  /** Of the failures with one fix, only the first is repeated, unless it proves unreliable. */
+  async #confirmUnlessKnown(sighting: Sighting, cause: Cause, others: Sighting[]): Promise<Result<Resolution, string>> {
+    const { phase } = this.#options;
+    const fix = this.#sharedFixOf(sighting);
+    // Only repetitions can tell which trial of a batch is to blame. A live stack ends during the trial that breaks it.
+    const { trial, history, isDelayed } = sighting;
+    if (fix !== undefined && !isDelayed && (phase.type === 'live' || history.length === trial.length)) {
+      while (phase.type === 'batch' && fix.confirmation !== undefined) await fix.confirmation;
+      if (fix.confirmed !== undefined) {
+        const failure = { ...unconfirmed(sighting, trial), confirmedBy: fix.confirmed.finding.file };
+        return ok({ record: this.#report(failure, cause), moves: trial });
+      }
+    }
+
+    const confirming = this.#confirm(sighting, cause, others);
+    if (fix !== undefined) {
+      const release = () => {
+        fix.confirmation = undefined;
+      };
+      fix.confirmation ??= confirming.then(release, release);
+    }
+    return confirming;
+  }
+
+  #sharedFixOf(failed: Sighting | Failure): SharedFix | undefined {
+    const id = fixOf(failed, this.#options.phase)?.shared?.id;
+    return id === undefined ? undefined : this.#options.causes.sharedFix(id);
   }
 
   async #confirm(sighting: Sighting, cause: Cause, others: Sighting[]): Promise<Result<Resolution, string>> {
@@ -198,6 +230,9 @@ export class Findings {
     const record = this.#report(failure, cause, failure.isRepeated ? undefined : alike);
     // A finding of a late recovery stands for no later sighting, because that sighting may be an outage that never ends.
     if (record !== undefined && !record.failure.symptom.isLate) cause.reported = record;
+    const fix = this.#sharedFixOf(failure);
+    if (fix !== undefined && failure.failures >= runsWanted && failure.failures === failure.runs)
+      fix.confirmed ??= record;
     return ok({ record, moves: failure.isRepeated ? failure.trial : null });
   }
 

@@ -34,14 +34,9 @@ export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | nu
   const isEnough = short !== null && !lacksEvidence(short);
   const first = isEnough ? short : await lab.run({ steps: [{ wait: `${ms}ms` }, recovered] }, 'baseline');
   const topology = first?.result.topology;
-  const { processes = [], calls = [] } = topology ?? {};
-  const awaitCalls = processes
-    .filter(({ type, hasReadyCheck }) => type !== 'task' && !hasReadyCheck)
-    .map(({ name }) => name)
-    .filter((name) => calls.some(({ caller, server }) => caller === name || server === name));
   lab.subject = {
     ...subject,
-    awaitCalls,
+    awaitCalls: topology === undefined ? [] : awaitedCallers(topology),
     realAddresses: realAddressesOf(first),
     awaitEtcd: topology && awaitedEtcdOf(topology),
     raftLimitMs: topology && raftLimitMs(subject.scenario.expect, topology),
@@ -49,6 +44,14 @@ export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | nu
     testsCluster: topology !== undefined && testedClusters(topology).length > 0,
   };
   return first;
+}
+
+/** Returns the processes whose start only their first call shows. */
+export function awaitedCallers({ processes, calls }: ReportedTopology): readonly string[] {
+  return processes
+    .filter(({ type, hasReadyCheck }) => type !== 'task' && !hasReadyCheck)
+    .map(({ name }) => name)
+    .filter((name) => calls.some(({ caller, server }) => caller === name || server === name));
 }
 
 /**
@@ -86,7 +89,10 @@ export function protectData(first: Ran, topology: ReportedTopology, lab: Process
   const exclusive = (topology.containerData ?? []).flatMap(({ type, name, isExclusive }) =>
     isExclusive ? `${type} ${name}` : [],
   );
-  runInTurn([...new Set([...sharedServers(topology, scenario.explore), ...names, ...exclusive])], lab, note);
+  const shared = [...new Set([...sharedServers(topology, scenario.explore), ...names, ...exclusive])];
+  runInTurn(shared, lab, note);
+  if (shared.length > 0 && scenario.actions.some(({ atomic }) => atomic !== null))
+    note(`each action runs many times, and will leave test rows, some of them half done, in ${shortList(shared)}`);
   if (names.length === 0) return [];
   for (const item of changeQualifiers(files, contained, first, topology, cwd)) lab.qualify(item);
   if (scenario.explore.only.some((pattern) => pattern.split(/\s+/).includes('kill'))) return [];

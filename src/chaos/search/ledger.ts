@@ -109,6 +109,12 @@ export class TrialLedger {
     else if (twin.state === 'waiting' && proposal.priority !== undefined) update(twin, { priority: proposal.priority });
   }
 
+  /** Queues a trial with other moves, and forgets its verdict. */
+  replan(entry: Entry, trial: Entry['trial']): void {
+    const unjudged = { outcome: 'not-tried', detail: null, evidence: null, checks: [], hasMissed: false } as const;
+    update(entry, { ...unjudged, trial, state: 'waiting', isRetried: false, wasSurvived: false });
+  }
+
   noteSurvival(entry: Entry): void {
     update(entry, { wasSurvived: true, hasMissed: false });
   }

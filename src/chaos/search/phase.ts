@@ -12,7 +12,7 @@ import type { CheckReport, Outcome } from '../result/result.ts';
 import type { Question } from '../result/write-comparison.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { LiveStack, Ran, Script } from './lab.ts';
-import type { Exploration, Finding, TrialResult } from './result.ts';
+import type { Exploration, Finding, Fix, TrialResult } from './result.ts';
 import type { Priority } from './scheduler.ts';
 import type { Terms } from './selection.ts';
 import type { Symptom } from './symptom.ts';
@@ -53,7 +53,7 @@ export interface Entry<Move = unknown> extends Proposal<Move> {
   /** The trial has had a run without a verdict, and gets only one more run. */
   readonly isRetried: boolean;
   /** The trial has been survived at least once, but its stack may have ended before the checks for late damage. */
-  readonly wasSurvived?: true;
+  readonly wasSurvived?: boolean;
   /** The trial's fault had no effect in the trial's last run. */
   readonly hasMissed?: boolean;
   /** The symptom of the trial's worst failure. */
@@ -70,9 +70,16 @@ export interface Failure<Move = unknown> {
   readonly runs: number;
   readonly failures: number;
   readonly isRepeated: boolean;
+  /** How many repetitions have had no verdict. Absent if none. */
+  readonly inconclusiveRuns?: number;
+  /** The scenario of a reliable failure with the same fix, which has made the repetitions of this one needless. */
+  readonly confirmedBy?: string;
   /** The damage has shown only after the last trial of its stack had passed. */
   readonly isDelayed: boolean;
 }
+
+/** What a failure and its sighting have in common. */
+export type Failed<Move = unknown> = Pick<Failure<Move>, 'trial' | 'symptom' | 'ran'>;
 
 /** A failure as it was first seen. `history` has all moves of its stack, and `trial` the suspected moves. */
 export interface Sighting<Move = unknown> extends Pick<Failure<Move>, 'trial' | 'symptom' | 'ran' | 'isDelayed'> {
@@ -129,6 +136,8 @@ export interface Wording<Move> {
   readonly name: string;
   describe(trial: readonly Move[]): Pick<TrialResult, 'faults' | 'target' | 'description' | 'call'>;
   explain(failure: Failure<Move>): FailureText;
+  /** Returns the fix that depends on the faults, if one is known. `fix.ts` has the fixes for wrong writes. */
+  fixOf?(failed: Failed<Move>): Fix | undefined;
   /** Returns the faults that were injected before a failure. The default is all faults of the failure's trial. */
   faultsOf?(failure: Failure<Move>): string;
   /** Returns the lines that introduce newly planned trials. */
@@ -141,8 +150,8 @@ export interface Wording<Move> {
 /** What a phase could not test. Each text includes its remedy. */
 export interface Limits {
   /**
-   * `not-covered` is a reason against a pass, `untested` is what the phase cannot see or fail, and `caveat` is what the
-   * phase has left out or cannot decide.
+   * `not-covered` is a reason against a pass, and `untested` is what the phase cannot see or fail. Other codes say what
+   * the phase has left out or cannot decide.
    */
   readonly qualifiers: readonly Qualifier[];
   /** What the user must answer before the search can pass. */
@@ -173,6 +182,8 @@ export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
   readonly type: 'batch';
   /** Is called at the start, and whenever a run has shown another link. Resolves to the new trials. */
   propose(topology: ReportedTopology): Promise<readonly Proposal<Move>[]>;
+  /** Returns the trial with the callers that `propose` has got since the trial was planned, or null if there are none. */
+  withLaterCallers?(trial: readonly Move[]): readonly Move[] | null;
   /** Returns a trial for the time that the planned trials leave, or null. */
   improvise(entries: readonly Entry<Move>[], leftMs: number): Proposal<Move> | null;
   /** Chooses the trials for one stack. */

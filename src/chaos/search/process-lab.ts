@@ -17,12 +17,14 @@ import { pipeHandover } from '../../base/files/pipe-handover.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { isQualifier, noticeText } from '../../base/notice.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
-import { endedText, endsTest, type Qualifier } from '../../base/qualifier.ts';
+import { endedText, endsTest, type Qualifier, qualifier } from '../../base/qualifier.ts';
 import type { Redactor } from '../../base/redactor.ts';
 import { version } from '../../base/system/version.ts';
+import { messageOf } from '../../base/thrown.ts';
 import { tryOr } from '../../base/try-or.ts';
 import type { DumpHandover } from '../../run/private-servers/dumps.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
+import type { PagePlace } from '../evidence/report.ts';
 import { hasPasswords } from '../evidence/scenario-copy.ts';
 import { writeEvidence } from '../evidence/write.ts';
 import type { ProcessOutput, ScenarioResult } from '../result/result.ts';
@@ -90,6 +92,8 @@ export class ProcessLab implements Lab {
   #runs = 0;
   #sweeps = 0;
   readonly #trialFolders: string[] = [];
+  /** The runs that have not passed, by the folders of their evidence. */
+  readonly #pages = new Map<string, { readonly result: ScenarioResult; readonly place: PagePlace }>();
 
   constructor(options: LabOptions, deadline: Deadline) {
     this.#options = options;
@@ -117,6 +121,19 @@ export class ProcessLab implements Lab {
   keepTrials(evidence: readonly (string | null)[]): void {
     for (const folder of this.#trialFolders)
       if (!evidence.includes(folder)) rmSync(folder, { recursive: true, force: true });
+  }
+
+  /** Writes these pages again, because only the end of the search decides which finding a run belongs to. */
+  async retitle(titles: ReadonlyMap<string, PagePlace>): Promise<void> {
+    const { redactor } = this.#options;
+    for (const [folder, title] of titles) {
+      const page = this.#pages.get(folder);
+      if (page === undefined) continue;
+      await writeEvidence(redactor.redact(page.result), folder, { ...page.place, ...redactor.redact(title) }).catch(
+        (error: unknown) =>
+          this.qualify(qualifier('incomplete-evidence', `cannot write the report to ${folder}: ${messageOf(error)}`)),
+      );
+    }
   }
 
   room(): Promise<Room> {
@@ -168,6 +185,7 @@ export class ProcessLab implements Lab {
       for (const line of logs.flatMap(({ lines }) => lines)) this.#usualShapes.add(shapeOf(line));
     const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.size > 0;
     if (!isKept) rmSync(folder, { recursive: true });
+    if (hasFailed) this.#pages.set(folder, { result, place: { isOfSearch: true } });
     const consistency = script.consistency ?? subject.consistency ?? consistencyOf(subject.scenario);
     const ran = { result, symptoms, consistency, logs, evidence: isKept ? folder : null };
     this.violations.record(ran, purpose);
@@ -233,11 +251,9 @@ export class ProcessLab implements Lab {
       const own = join(trial.folder, 'scenario.yaml');
       this.#writeScenario(own, text);
       const place = { isOfSearch: true, ...(last !== undefined && { sweep: basename(folder) }) };
-      await writeEvidence(
-        redactor.redact({ ...trial.result, name: basename(trial.folder), file: own }),
-        trial.folder,
-        place,
-      );
+      const result = { ...trial.result, name: basename(trial.folder), file: own };
+      this.#pages.set(trial.folder, { result, place });
+      await writeEvidence(redactor.redact(result), trial.folder, place);
     }
     if (!ran.ok && (ran.error === 'interrupted' || this.endedByWarning !== null)) return cutOff;
     if (!ran.ok) throw new Error(`cannot start the application: ${notices.join('; ')}`);

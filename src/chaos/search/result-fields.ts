@@ -96,12 +96,14 @@ function extentOf({ entries, essentials }: Trials): Exploration['extent'] {
 }
 
 function withOtherTrials({ finding, trials }: Readonly<FindingRecord>, drivers: readonly Driver[]): Finding {
-  const own = drivers.flatMap(({ phase, ledger }) =>
-    ledger.entries.flatMap((entry) => (trials.has(entry) ? phase.wording.describe(entry.trial).faults : [])),
+  const described = drivers.flatMap(({ phase, ledger }) =>
+    ledger.entries.flatMap((entry) => (trials.has(entry) ? phase.wording.describe(entry.trial) : [])),
   );
+  const own = described.map(({ faults }) => faults);
+  const triggers = [...new Set(described.map(({ description }) => description))];
   // A finding that has only one trial is that trial, whatever shrinking has made of the trial's faults.
   const others = own.length < 2 ? [] : own.filter((faults) => faults !== finding.faults);
-  return others.length === 0 ? finding : { ...finding, otherTrials: [...new Set(others)] };
+  return { ...finding, triggers, ...(others.length > 0 && { otherTrials: [...new Set(others)] }) };
 }
 
 /** `found` has the worst finding first. */

@@ -1,5 +1,6 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
 
+import { basename } from 'node:path';
 import { counted } from '../../base/english.ts';
 import { type Qualifier, qualifierLine, textsOf } from '../../base/qualifier.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -7,7 +8,7 @@ import type { CallPhase } from '../../faults/model/call.ts';
 import { etcdUseClauses } from '../etcd-uses.ts';
 import type { CallSequence } from '../result/call-sequence.ts';
 import type { Race } from '../result/race.ts';
-import type { CheckResult, Outcome, ScenarioResult } from '../result/result.ts';
+import type { CheckResult, Outcome, ProcessOutput, ScenarioResult } from '../result/result.ts';
 import type { Question, WriteComparison } from '../result/write-comparison.ts';
 import { questionLines } from '../result/write-comparison.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
@@ -34,7 +35,7 @@ export interface Exploration extends Totals {
    */
   readonly gaps: readonly string[];
   /**
-   * The texts of `caveat`, such as what the check `atomic` has left out, and the default answers that the check has
+   * The texts of `caveatCodes`, such as what the check `atomic` has left out, and the default answers that the check has
    * used.
    */
   readonly caveats: readonly string[];
@@ -53,6 +54,8 @@ export interface Exploration extends Totals {
   readonly enoughMs?: number;
   /** The run without faults, and a failed run for each finding. */
   readonly scenarios: readonly ScenarioResult[];
+  /** If the run without faults has not passed: the exceptions in its logs. Absent if there are none. */
+  readonly exceptions?: readonly ProcessOutput[];
   /** The worst first. */
   readonly findings: readonly Finding[];
   /** The failures that do not change the outcome. Absent if there are none. */
@@ -75,12 +78,19 @@ export interface Finding extends Explanation {
   readonly faults: string;
   /** The faults of the other trials that have failed alike. Absent if there are none. */
   readonly otherTrials?: readonly string[];
+  /** The descriptions of all trials that the finding stands for. Absent until the search has ended. */
+  readonly triggers?: readonly string[];
+  readonly fix?: Fix;
   readonly hint?: string | undefined;
   /** Says which processes hold connections that are stuck, if any do. */
   readonly holders?: string;
   readonly runs: number;
   readonly failures: number;
   readonly repeated: boolean;
+  /** How many repetitions have had no verdict. Absent if none. */
+  readonly inconclusiveRuns?: number;
+  /** The scenario of a repeated finding with the same fix, if this finding was therefore not repeated. */
+  readonly confirmedBy?: string;
   readonly takesBackData: boolean;
   readonly isNote?: true;
   /** An earlier search has written `file`. */
@@ -94,6 +104,18 @@ export interface Finding extends Explanation {
   /** The scenario that shows the finding. */
   readonly file: string;
   readonly evidence: string | null;
+}
+
+export interface Fix {
+  /** Present on the failures that one change mends: those with the same processes, effect and remedy. */
+  readonly shared?: { readonly id: string; readonly title: string };
+  /** The entries of the processes that have failed. */
+  readonly processes: readonly string[];
+  /** One sentence. */
+  readonly harm: string;
+  readonly remedy: string;
+  /** A page of the manual and its section, such as `reference/races.md#what-counts`. A finding has the whole path. */
+  readonly manual?: string;
 }
 
 export const databaseFaultTitles = {
@@ -145,11 +167,25 @@ export interface TrialResult {
 
 export const trialMarks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
 
+const caveatCodes = [
+  'caveat',
+  'unchecked-writes',
+  'untried-fault',
+  'partial-failover',
+  'read-only-connection',
+  'unchecked-etcd-use',
+  'secondary-failure',
+] as const;
+
 /** Returns the list together with the released fields that are made from the list. */
 export function qualifierFields(
   qualifiers: readonly Qualifier[],
 ): Pick<Exploration, 'qualifiers' | 'gaps' | 'caveats'> {
-  return { qualifiers, gaps: textsOf(qualifiers, 'out-of-reach', 'untested'), caveats: textsOf(qualifiers, 'caveat') };
+  return {
+    qualifiers,
+    gaps: textsOf(qualifiers, 'out-of-reach', 'untested'),
+    caveats: textsOf(qualifiers, ...caveatCodes),
+  };
 }
 
 /** Returns the warnings and hints. The summary has the blockers. */
@@ -158,12 +194,14 @@ export function warningsAndHints({ qualifiers }: Pick<Exploration, 'qualifiers'>
 }
 
 /** Returns the command that runs the scenarios of these findings. */
-export function runCommand(findings: readonly Finding[], { flags }: Pick<Exploration, 'flags'>): string {
+export function runCommand(findings: readonly Pick<Finding, 'file'>[], { flags }: Pick<Exploration, 'flags'>): string {
   return `clusterctl chaos run ${[...findings.map(({ file }) => file), ...flags].map(shellWord).join(' ')}`;
 }
 
-export function rateText({ failures, runs, repeated }: Finding): string {
-  return `${failures} of ${runs}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
+export function rateText({ failures, runs, repeated, inconclusiveRuns, confirmedBy }: Finding): string {
+  const rate = `${failures} of ${runs}${inconclusiveRuns === undefined ? '' : ` (and ${inconclusiveRuns} inconclusive)`}`;
+  if (confirmedBy !== undefined) return `${rate}, like ${basename(confirmedBy)}`;
+  return `${rate}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
 }
 
 /** Says how much was tried, as in "40 of 122 trials tried, including 5 of the 5 that a pass requires". */

@@ -20,6 +20,8 @@ export interface SearchRequest extends LabOptions {
   readonly forMs: number;
   /** The folder for the scenarios that are found. */
   readonly out: string;
+  /** Where the manual is. */
+  readonly manualFolder: string;
   /** The command line that repeats the search. */
   readonly command: string;
   readonly findingsMax?: number | undefined;

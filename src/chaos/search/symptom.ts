@@ -18,7 +18,10 @@ const errorWords = 6;
 const exitDelayMs = 500;
 
 export interface Symptom
-  extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes' | 'race' | 'stillHolds' | 'isCertain'> {
+  extends Pick<
+    CheckResult,
+    'kind' | 'code' | 'failure' | 'when' | 'writes' | 'race' | 'stillHolds' | 'isCertain' | 'handler'
+  > {
   /** The operations that contradict each other. */
   readonly witness?: CheckResult['witness'];
   readonly type: (typeof types)[number];
@@ -138,11 +141,11 @@ function symptomOf(
     ...(witness.length > 0 && { witness }),
     ...(stillHolds && { stillHolds }),
     ...(result.isCertain && { isCertain: true }),
+    ...(result.handler !== undefined && { handler: result.handler }),
     manner: '',
   });
   if (kind === 'process' || kind === 'application') {
-    // Instances of an entry have the same bugs, and which member has a role changes from run to run.
-    const entry = name.replace(/\.\d+$/, '');
+    const entry = entryOf(name);
     const says = `${entry} ${code === 'crash-loop' ? 'keeps crashing after' : 'crashes when'}`;
     const isRoutine = result.error === undefined || usualShapes.has(shapeOf(result.error));
     const error = isRoutine ? '' : errorWordsOf(result.error, processes);
@@ -152,6 +155,7 @@ function symptomOf(
       ...(error !== '' && { error }),
     };
   }
+  if (kind === 'pool') return symptom('outage', entryOf(name), `${entryOf(name)} stays read-only after`);
   if (kind === 'action')
     return {
       ...symptom('promise', check, `the check "${check}" fails when`, `${check} ${code}`),
@@ -179,6 +183,11 @@ function symptomOf(
     return result.backAfterMs === undefined ? down : { ...down, says: `${name} is back too late after`, isLate: true };
   }
   return { ...symptom('outage', name, `${name} ${code === 'too-slow' ? 'is too slow' : 'fails'} when`, check), manner };
+}
+
+/** Instances of an entry have the same bugs, and which member has a role changes from run to run. */
+export function entryOf(process: string): string {
+  return process.replace(/\.\d+$/, '');
 }
 
 /** Leaves out what differs between two crashes with one cause: numbers, ids, paths and the names of processes. */

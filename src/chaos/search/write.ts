@@ -1,9 +1,10 @@
 /** Writes the scenarios that a search has found, and its report. The functions throw file system errors. */
 
-import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { folderName } from '../evidence/folder.ts';
 import { junitXml } from '../evidence/junit.ts';
 import { comparisonLines } from '../result/write-comparison.ts';
@@ -16,9 +17,10 @@ import { runsWanted } from './confirm.ts';
 import { findingOf } from './finding.ts';
 import { copyFound, isInEvidence } from './found-copies.ts';
 import type { Ran } from './lab.ts';
+import { explorationHtml } from './page.ts';
 import type { Failure, Phase } from './phase.ts';
 import { unwrittenFlags } from './process-lab.ts';
-import { explorationHtml, explorationMarkdown } from './report.ts';
+import { explorationMarkdown } from './report.ts';
 import { type Exploration, type Finding, rateText, suitesOf } from './result.ts';
 import { causeLine, checkLine, findingScript } from './saved-findings.ts';
 import { type Additions, type Subject, scenarioText } from './subject.ts';
@@ -30,6 +32,8 @@ interface FindingOptions {
   readonly out: string;
   /** The folder of the search's evidence. */
   readonly folder: string;
+  /** Where the manual is. */
+  readonly manualFolder: string;
   /** The run without faults. */
   readonly baseline: Ran;
   /** The scenario that an earlier search has written for this failure. No other scenario is written then. */
@@ -41,14 +45,17 @@ interface FindingOptions {
 export function writeFinding(
   failure: Failure,
   phase: Phase,
-  { subject, redactor, out, folder, baseline, knownFile: sameFile, previous }: FindingOptions,
+  { subject, redactor, out, folder, manualFolder, baseline, knownFile: sameFile, previous }: FindingOptions,
 ): Redacted<Finding> {
   const knownFile = sameFile ?? (previous?.isKnown ? previous.file : undefined);
   const { writes } = failure.symptom;
+  const plain = findingOf(failure, phase, (name) => knownFile ?? previous?.file ?? freeScenarioPath(out, name));
+  const { fix } = plain;
   const finding = redactor.redact({
-    ...findingOf(failure, phase, (name) => knownFile ?? previous?.file ?? freeScenarioPath(out, name)),
+    ...plain,
+    ...(fix?.manual !== undefined && { fix: { ...fix, manual: join(manualFolder, fix.manual) } }),
     ...(knownFile !== undefined && { isKnown: true as const }),
-    ...explain(failure, baseline),
+    ...explain(failure, baseline, fix?.processes),
     ...(subject.isFromFlags && writes && { accept: answersFlags(writes.answers) }),
   });
   if (knownFile !== undefined) {
@@ -78,10 +85,12 @@ export function removeScenario({ file, isKnown }: Finding): void {
  * Returns how often a scenario that fails only sometimes must pass, so that luck explains the passes in under 5% of the
  * cases. A missing repetition counts as passed, so a failure that was seen once gets 8 rounds. A marginal failure
  * counts as having passed at least once, because its repetitions ran beside other trials and a replay runs alone.
+ * A failure that was not repeated because another has confirmed it counts as being as reliable.
  */
 export function roundsFor(failure: Failure, { shrinking }: Phase): number | undefined {
   const runs = Math.max(failure.runs, runsWanted);
-  const rate = Math.min(failure.failures, shrinking.isMarginal?.(failure) ? runs - 1 : runs) / runs;
+  const failures = failure.confirmedBy === undefined ? failure.failures : runs;
+  const rate = Math.min(failures, shrinking.isMarginal?.(failure) ? runs - 1 : runs) / runs;
   return rate < 1 ? Math.ceil(Math.log(0.05) / Math.log(1 - rate)) : undefined;
 }
 
@@ -92,6 +101,13 @@ function freeScenarioPath(out: string, name: string): string {
   let number = 1;
   while (existsSync(fileOf(number))) number++;
   return fileOf(number);
+}
+
+/** Returns `out` if it has the scenarios of these findings and nothing else to run, so that its name can stand for them. */
+export function folderOfOnly(findings: readonly Finding[], out: string): string | undefined {
+  const names = tryOr(() => readdirSync(out), []).filter((name) => !name.startsWith('.'));
+  const files = findings.map(({ file }) => file);
+  return names.length === files.length && names.every((name) => files.includes(join(out, name))) ? out : undefined;
 }
 
 function headingOf(

@@ -23,18 +23,18 @@ import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-comma
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { withRaces } from '../../chaos/scenario/scenario.ts';
 import { otherHostQualifiers } from '../../chaos/search/called-hosts.ts';
-import { baselineLines, closingLines, failureLines, inconclusiveLines } from '../../chaos/search/report.ts';
+import { baselineLines, closingLines, inconclusiveLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, sequencesText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
 import { completed, type Subject } from '../../chaos/search/subject.ts';
 import { notReached } from '../../chaos/search/summary.ts';
 import { checkedLines } from '../../chaos/search/totals.ts';
-import { writeReport } from '../../chaos/search/write.ts';
+import { folderOfOnly, writeReport } from '../../chaos/search/write.ts';
 import { readSequences } from '../../chaos/sequence-files.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import type { RunPlan } from '../../run/plan.ts';
 import { dumpForSearch } from '../../run/private-servers/private-servers.ts';
-import { examplesFolder } from '../../run/programs.ts';
+import { examplesFolder, manualFolder } from '../../run/programs.ts';
 import { reportAll } from '../../run/report.ts';
 import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
@@ -192,6 +192,8 @@ async function search(
     seed,
     folder,
     out: flags.out ?? outDefault,
+    // The single executable has no manual on disk.
+    manualFolder: existsSync(manualFolder) ? manualFolder : 'docs',
     command: ['clusterctl', ...process.argv.slice(2), ...(flags.seed === null ? [`--seed=${seed}`] : [])]
       .map(shellWord)
       .join(' '),
@@ -248,8 +250,12 @@ function conclude(
   for (const line of inconclusiveLines(result)) screen.note(line);
   for (const line of checkedLines(result)) screen.note(line);
   for (const line of [...result.caveats, ...result.gaps, ...baselineLines(result)]) screen.note(line);
-  for (const line of [...summaryLines, ...failureLines(result)]) screen.note(line);
-  for (const line of closingLines(result, flags.action.length > 0 ? answersFlags : answersLine)) screen.note(line);
+  const failed = result.findings.filter((finding) => finding.outcome === 'failed');
+  const closing = closingLines(result, {
+    format: flags.action.length > 0 ? answersFlags : answersLine,
+    foundFolder: folderOfOnly(failed, flags.out ?? outDefault),
+  });
+  for (const line of [...summaryLines, ...closing]) screen.note(line);
   const extent = result.extent.planned === 0 ? '' : `: ${extentText(result.extent)}`;
   const reached = result.extent.sequences === undefined ? '' : `: ${sequencesText(result.extent.sequences)}`;
   screen.note(

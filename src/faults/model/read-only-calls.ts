@@ -57,7 +57,7 @@ export function aftermathOf(calls: readonly CallFacts[], whyUnreached: string | 
   const readOnly = { connections, open, error };
   const gaps = [...calls.map(whyMissed), whyUnreached].filter((reason) => reason !== null);
   if (connections > 0) {
-    const refused = error === null ? 'no write was refused so far' : `the first error was: ${plainText(error)}`;
+    const refused = error === null ? 'no write had been refused by then' : `the first error was: ${plainText(error)}`;
     return {
       summary: `${counted(connections, 'connection')} became read-only (${open} still open); ${refused}`,
       gaps,

@@ -1,5 +1,6 @@
 import { textsOf } from '../../../src/base/qualifier.ts';
 import type { Limits } from '../../../src/chaos/search/phase.ts';
+import { qualifierFields } from '../../../src/chaos/search/result.ts';
 
 /** Returns the limits of a phase with the texts of each code. */
 export function byCode({ qualifiers, sequences }: Limits) {
@@ -7,6 +8,6 @@ export function byCode({ qualifiers, sequences }: Limits) {
     sequences,
     passBlockers: textsOf(qualifiers, 'not-covered'),
     gaps: textsOf(qualifiers, 'untested'),
-    caveats: textsOf(qualifiers, 'caveat'),
+    caveats: qualifierFields(qualifiers).caveats,
   };
 }

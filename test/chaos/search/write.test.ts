@@ -27,7 +27,16 @@ async function folderWithEarlierFinding() {
     writeFinding(
       { trial: [], symptom, ran, runs, failures: runs, isRepeated: runs > 1, isDelayed: false },
       faultPhaseOf(subject.scenario),
-      { subject, redactor: new Redactor([]), out, folder: join(out, 'evidence'), baseline: ran, knownFile, previous },
+      {
+        subject,
+        redactor: new Redactor([]),
+        out,
+        folder: join(out, 'evidence'),
+        manualFolder: 'docs',
+        baseline: ran,
+        knownFile,
+        previous,
+      },
     );
   const files = () => Object.fromEntries(readdirSync(out).map((name) => [name, readFileSync(join(out, name), 'utf8')]));
   return { earlier, write, files };

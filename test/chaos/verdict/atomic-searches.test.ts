@@ -1,6 +1,7 @@
 /** Whole searches of an atomic action, on virtual time. */
 
 import { describe, expect, it, vi } from 'vitest';
+import { qualifier } from '../../../src/base/qualifier.ts';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { AtomicCheck } from '../../../src/chaos/runner/actions/atomic-check.ts';
 import { type Answers, answersLine } from '../../../src/chaos/scenario/answers.ts';
@@ -77,13 +78,13 @@ it('a search is inconclusive until its question is answered', async () => {
 
 it('a search withdraws its question about a script that its waits have shown to be a timer', async () => {
   const shop = { calls: ['evalsha price', orders], commits: [orders], storesIds: true, callMs: 500, timerMs: 900 };
-  const { outcome, questions, caveats } = await simulateSearch({
+  const { outcome, questions, qualifiers } = await simulateSearch({
     ...plainDraw,
     ...shop,
     explore: 'only: [call orders --lose-response], except: [call times]',
   });
   expect([outcome, questions]).toEqual(['passed', undefined]);
-  expect(caveats).toContain('not compared: the timers of web (a Lua script)');
+  expect(qualifiers).toContainEqual(qualifier('unchecked-writes', 'not compared: the timers of web (a Lua script)'));
 });
 
 describe('a late decrement without an id that is retried', () => {
@@ -122,7 +123,7 @@ describe('a search that runs out of time', () => {
     expect(inconclusiveLines(verdict)).toEqual([]);
     expect(closingLines({ ...verdict, flags: [], folder: '/shop' })).toEqual(
       expect.arrayContaining([
-        expect.stringMatching(/^not confirmed: half done when web loses the response to commit 1 .* order$/),
+        expect.stringMatching(/^1\. not confirmed: half done when web loses the response to commit 1 .* order$/),
         'next: see whether this fails again: clusterctl chaos run order',
       ]),
     );

@@ -51,6 +51,7 @@ it('names a lost write that a trial shows only beside a stale read', async () =>
   expect(await simulateSearch({ ...draw, ...plantedIn([1], staleRead, lostWrite) })).toMatchObject({
     findings: [{ check: 'linearizability' }],
     caveats: ['beside another check, the check "lost writes" has failed: planted'],
+    qualifiers: expect.arrayContaining([expect.objectContaining({ code: 'secondary-failure' })]),
   });
 });
 

@@ -116,7 +116,7 @@ it('a lost write is not hidden by missing progress in the same run', async () =>
 it('a finding names the other trials that it stands for', async () => {
   const search = await simulateRaftSearch(together(failing(deposed, stuck), failing(secondVote, stuck)));
   expect(search.findings).toMatchObject([{ faults: 'sequence deposed', otherTrials: ['sequence second-vote'] }]);
-  expect(closingLines({ ...search, flags: [], folder: '/shop' })[1]).toBe('  also seen with "sequence second-vote"');
+  expect(closingLines({ ...search, flags: [], folder: '/shop' })).toContain('   also seen with "sequence second-vote"');
 });
 
 it.each(['progress', 'recovery'] as const)(

@@ -73,16 +73,16 @@ explore: { only: [call --lose-response] }`,
 
   const pages = [
     { page: 'search', command: 'search/found/pay-1.yaml', link: 'search/trial-1' },
-    { page: 'search/trial-1', command: 'search/trial-1/scenario.yaml', link: 'search' },
+    { page: 'search/trial-1', command: 'search/trial-1/scenario.yaml', link: 'search', anchor: '#item-1' },
     { page: 'run', command: 'found/pay-1.yaml' },
   ];
-  for (const { page, command, link } of pages)
+  for (const { page, command, link, anchor = '' } of pages)
     for (const { firstScreen, links, ...flaws } of await viewsOf(join(folder, page, 'report.html'), folder)) {
       expect(firstScreen).toMatch(/failed.*done twice.*(?:loses the response|--lose-response)/s);
       expect(firstScreen).toContain(`clusterctl chaos run ${command}`);
       expect(firstScreen).toContain(` in ${folder}`);
       expect(flaws).toEqual({ overflow: 0, tooltips: 0, hiddenHeadings: 0 });
       expect(links.filter(isBroken)).toEqual([]);
-      if (link !== undefined) expect(links).toContain(pathToFileURL(join(folder, link, 'report.html')).href);
+      if (link !== undefined) expect(links).toContain(pathToFileURL(join(folder, link, 'report.html')).href + anchor);
     }
 });

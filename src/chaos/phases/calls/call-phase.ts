@@ -226,7 +226,8 @@ export class CallPhase implements LivePhase<CallMove> {
     const qualifiers = [
       ...(gaps.length === 0 ? [] : [qualifier('not-covered', 'the sweep could not see or fail all calls')]),
       ...qualifiersOf('untested', [...gaps, ...overwriteGaps(entries)]),
-      ...qualifiersOf('caveat', this.#caveats()),
+      ...qualifiersOf('unchecked-writes', this.#uncheckedWrites()),
+      ...qualifiersOf('caveat', this.#shortenedDelays()),
     ];
     return { qualifiers, questions };
   }
@@ -250,19 +251,20 @@ export class CallPhase implements LivePhase<CallMove> {
     ];
   }
 
-  #caveats(): readonly string[] {
-    const prefix = this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : '';
+  #shortenedDelays(): readonly string[] {
     const { holdMs } = this.#options.scenario.explore;
+    if (holdMs === null || holdMs <= delayMaxMs) return [];
+    return [`explore.hold is ${formatMs(holdMs)}, but --late delays a response for at most ${formatMs(delayMaxMs)}`];
+  }
+
+  #uncheckedWrites(): readonly string[] {
+    const prefix = this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : '';
     const limits = [
-      ...textsOf(this.#scope?.qualifiers ?? [], 'caveat'),
+      ...textsOf(this.#scope?.qualifiers ?? [], 'unchecked-writes'),
       ...new Set(this.#reviews.flatMap((review) => review.limits)),
     ];
     for (const { what, remedy } of this.#scope === undefined ? [] : (this.#options.files ?? []))
       if (!limits.some((limit) => limit.includes(what))) limits.push(`unchecked: ${what}: ${remedy}`);
-    if (holdMs !== null && holdMs > delayMaxMs)
-      limits.push(
-        `explore.hold is ${formatMs(holdMs)}, but --late delays a response for at most ${formatMs(delayMaxMs)}`,
-      );
     const defaults = [...new Set(this.#reviews.flatMap(({ defaults }) => defaults))];
     return [...limits, ...(defaults.length === 0 ? [] : [defaultsLine(defaults)])].map((limit) => prefix + limit);
   }

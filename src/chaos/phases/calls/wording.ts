@@ -13,6 +13,7 @@ import type { AtomicScope } from '../../runner/actions/atomic-check.ts';
 import { actionPhrase, soleActionName } from '../../scenario/from-commands.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { actionText } from '../../scenario/schedule.ts';
+import { crashFix } from '../../search/fix.ts';
 import { hasRun, inconclusiveClause, uncheckedSentences } from '../../search/ledger.ts';
 import type { Entry, Failure, FailureText, Wording } from '../../search/phase.ts';
 import type { TrialResult } from '../../search/result.ts';
@@ -50,6 +51,9 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
       };
     },
 
+    // A crash after a kill or another fault of a process may have another cause than a failed call.
+    fixOf: (failed) => (failed.trial.at(-1)?.faults.every(isOfCallOnly) ? crashFix(failed) : undefined),
+
     announce(added: readonly Entry<CallMove>[]): readonly string[] {
       const { profile, skipped, hasWatched, scope, gaps } = learned();
       if (profile === null) return [];
@@ -65,7 +69,7 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
           ? []
           : [`  left out, because only one execution made them: ${callNames(irregular.map(({ call }) => call))}`]),
         ...gaps,
-        ...(scope?.problem ? textsOf(scope.qualifiers, 'caveat').map((limit) => `  ${limit}`) : []),
+        ...(scope?.problem ? textsOf(scope.qualifiers, 'unchecked-writes').map((limit) => `  ${limit}`) : []),
       ];
     },
 
@@ -78,6 +82,10 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
       return sweepSummary(entries, scenario.actions.length > 1 ? `the calls of ${action}` : 'calls');
     },
   };
+}
+
+function isOfCallOnly({ command: { effect } }: CallMove['faults'][number]): boolean {
+  return effect.type !== 'kill-caller' && effect.type !== 'before' && effect.type !== 'after';
 }
 
 function trialWords(action: string, trial: CallTrial): string {

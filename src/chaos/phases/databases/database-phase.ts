@@ -6,6 +6,7 @@ import { staleWindowMs } from '../../scenario/ending.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Ran, Script } from '../../search/lab.ts';
 import type { BatchPhase, Entry, Limits, Proposal, Queue, Shrinking, Wording } from '../../search/phase.ts';
+import type { Topology } from '../../topology.ts';
 import { type DatabaseFault, faultWords, scriptOf, termsOf, verbs } from './faults.ts';
 import { cellOf, databaseWording, nameOf } from './wording.ts';
 
@@ -23,20 +24,32 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
     causesOf: ({ key, severity }, [fault]) => [fault === undefined ? key : `${nameOf(fault)} ${severity}`],
   };
   readonly #scenario: Scenario;
-  readonly #unproposed: DatabaseFault[];
+  readonly #faultsOf: (topology: Topology) => readonly DatabaseFault[];
+  /** Each fault with all callers that are known, by its name. */
+  readonly #faults = new Map<string, DatabaseFault>();
+  #firstCalls: Topology['calls'] | undefined;
   /** By text. */
   readonly #observed = new Map<string, Qualifier>();
   /** The time without writes in the last passed run of each fault, by its words. */
   readonly #downMs = new Map<string, number>();
 
-  constructor(scenario: Scenario, faults: readonly DatabaseFault[]) {
+  constructor(scenario: Scenario, faultsOf: (topology: Topology) => readonly DatabaseFault[]) {
     this.#scenario = scenario;
     this.wording = databaseWording(scenario);
-    this.#unproposed = [...faults];
+    this.#faultsOf = faultsOf;
   }
 
-  async propose(): Promise<readonly Proposal<DatabaseFault>[]> {
-    return this.#unproposed.splice(0).map((fault) => ({
+  async propose(topology: Topology): Promise<readonly Proposal<DatabaseFault>[]> {
+    this.#firstCalls ??= topology.calls;
+    // Only the run without faults observes writes, so any later caller may write.
+    const calls = topology.calls.map((call) =>
+      this.#firstCalls?.includes(call) ? call : { ...call, hasWritten: true as const },
+    );
+    const faults = this.#faultsOf({ ...topology, calls });
+    const added = faults.filter((fault) => !this.#faults.has(nameOf(fault)));
+    for (const fault of faults)
+      if (fault.exclusion === undefined || added.includes(fault)) this.#faults.set(nameOf(fault), fault);
+    return added.map((fault) => ({
       trial: [fault],
       kind: 'single',
       rank: 0,
@@ -45,6 +58,13 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
       essential: fault.isEssential ? nameOf(fault) : undefined,
       ...(fault.exclusion !== undefined && { exclusion: fault.exclusion }),
     }));
+  }
+
+  withLaterCallers([planned]: readonly DatabaseFault[]): readonly DatabaseFault[] | null {
+    const fault = planned && this.#faults.get(nameOf(planned));
+    if (fault === undefined || fault.callers.every((caller) => planned?.callers.includes(caller))) return null;
+    this.#downMs.delete(faultWords(fault));
+    return [fault];
   }
 
   observe({ result }: Ran, { steps: [first] }: Script): void {
@@ -58,10 +78,14 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
       ({ caller, server, readOnly }) =>
         readOnly?.stuck === undefined
           ? []
-          : `after a managed failover, ${caller} has kept a read-only connection to ${server} on which a write had failed, but no check has failed: let an action or a probe depend on that write`,
+          : `after a managed failover, ${caller} has kept a read-only connection to ${server} on which a write had failed, and has then been idle: let an action or a probe depend on that write`,
     );
-    const texts = [...gaps.map((gap) => `a managed failover has missed connections: ${gap}`), ...unnoticed];
-    for (const item of qualifiersOf('caveat', texts)) this.#observed.set(item.text, item);
+    const missed = gaps.map((gap) => `a managed failover has missed connections: ${gap}`);
+    for (const item of [
+      ...qualifiersOf('partial-failover', missed),
+      ...qualifiersOf('read-only-connection', unnoticed),
+    ])
+      this.#observed.set(item.text, item);
   }
 
   limits(entries: readonly Entry<DatabaseFault>[]): Limits {
@@ -77,7 +101,7 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
       server,
       cells: own.map(({ entry, fault }) => cellOf(fault, entry, this.#downMs.get(faultWords(fault)))),
     }));
-    return { qualifiers: [...qualifiersOf('caveat', untried), ...this.#observed.values()], databases };
+    return { qualifiers: [...qualifiersOf('untried-fault', untried), ...this.#observed.values()], databases };
   }
 
   improvise(): null {
@@ -102,8 +126,9 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
     return true;
   }
 
-  /** A fault without an effect has not been survived. */
-  completedIn({ result: { steps } }: Pick<Ran, 'result'>): number {
+  /** A fault without an effect has not been survived, nor has a fault that came before the first call of a process. */
+  completedIn({ result: { steps, qualifiers = [] } }: Pick<Ran, 'result'>): number {
+    if (qualifiers.some(({ code }) => code === 'silent-process')) return 0;
     if (steps.some(({ action, outcome }) => action === 'fault' && outcome !== 'passed')) return 0;
     return steps.filter(({ until, outcome }) => until === 'recovered' && outcome === 'passed').length;
   }

@@ -43,7 +43,12 @@ export function databaseFaultsOf(
   spared: readonly string[] = [],
 ): readonly DatabaseFault[] {
   const running = new Map(participants.filter(({ name }) => !tasks.includes(name)).map((one) => [one.name, one]));
-  const toDatabases = calls.filter(({ caller, protocol }) => running.has(caller) && protocols.includes(protocol));
+  const databases = new Set(calls.flatMap(({ server, protocol }) => (protocols.includes(protocol) ? server : [])));
+  // A connection has no protocol until its first request.
+  const toDatabases = calls.filter(
+    ({ caller, server, protocol }) =>
+      running.has(caller) && (protocol === undefined ? databases.has(server) : protocols.includes(protocol)),
+  );
   const faults = [...groupBy(toDatabases, ({ server }) => server)].flatMap(([name, own]) => {
     const server = running.get(name);
     const writing = own.filter(({ hasWritten, isEncrypted }) => hasWritten || isEncrypted);

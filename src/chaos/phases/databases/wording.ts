@@ -3,14 +3,13 @@ import { counted, firstOf, listed } from '../../../base/english.ts';
 import { plainText } from '../../../base/plain-text.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
-import { comebackMs } from '../../runner/probes/probe-tally.ts';
-import { actionPhrase } from '../../scenario/from-commands.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { hasRun } from '../../search/ledger.ts';
 import type { Entry, Failure, FailureText, Wording } from '../../search/phase.ts';
 import { type DatabaseCell, databaseFaultTitles } from '../../search/result.ts';
 import type { Symptom } from '../../search/symptom.ts';
 import { type DatabaseFault, durationOf, faultWords, verbs } from './faults.ts';
+import { actionOf, databaseFix, limitMsOf } from './fix.ts';
 
 type Trial = readonly DatabaseFault[];
 
@@ -29,6 +28,7 @@ export function databaseWording(scenario: Scenario): Wording<DatabaseFault> {
       description: sentenceOf(trial),
     }),
     explain: (failure) => failureText(failure, scenario),
+    fixOf: (failed) => databaseFix(failed, scenario),
     announce: (added) =>
       added.length === 0
         ? []
@@ -61,7 +61,7 @@ function whatFailed({ kind, code, subject, says, severity, writes }: Symptom): s
   // How long a probe was watched differs between the repetitions of one finding.
   if (kind === 'probe' && code === 'not-recovered') return `${subject} is not back in time`;
   if (kind !== 'action') return says.replace(/ (?:when|after)$/, '');
-  const action = actionPhrase(subject.replace(/^action ?/, '') || 'action');
+  const action = actionOf(subject);
   if (severity === 'hang') return 'only a request hangs';
   return writes === undefined ? `${action} stays down` : `no writes to ${firstOf(missingTargets(writes), 2)}`;
 }
@@ -70,9 +70,10 @@ function missingTargets({ missing }: NonNullable<Symptom['writes']>): readonly s
   return [...new Set(missing.map(({ target }) => target))];
 }
 
-function sentenceOf(trial: Trial): string {
+function sentenceOf(trial: Trial, hasReachedOldPrimary = false): string {
   const clauses = trial.map(({ type, server }) => {
-    if (type === 'failover') return `${server} fails over and new connections reach its read-only old primary`;
+    if (type === 'failover')
+      return `${server} fails over${hasReachedOldPrimary ? ' and new connections reach its read-only old primary' : ''}`;
     return type === 'restart' ? `${server} restarts` : `the open connections to ${server} go silent`;
   });
   return clauses.join(', then ') || 'the run starts, before any fault';
@@ -86,7 +87,8 @@ function failureText(failure: Failure<DatabaseFault>, scenario: Scenario): Failu
       : symptom.kind === 'action'
         ? `${whatFailed(symptom)} after`
         : symptom.says;
-  const text = { title: `${says} ${sentenceOf(trial)}`, takesBackData: false };
+  const hasReachedOldPrimary = failure.ran.result.topology?.calls.some(({ readOnly }) => readOnly?.connections);
+  const text = { title: `${says} ${sentenceOf(trial, hasReachedOldPrimary)}`, takesBackData: false };
   const [fault] = trial;
   if (fault === undefined) return { ...text, name: symptom.subject };
   const name = `${verbs[fault.type]}-${fault.server}`;
@@ -108,26 +110,14 @@ function holdersOf({ server }: DatabaseFault, { ran }: Failure<DatabaseFault>): 
 function hintOf({ type, server }: DatabaseFault, failure: Failure<DatabaseFault>, scenario: Scenario): string {
   if (type === 'restart') return `connect to ${server} again after an error, and retry while it refuses connections`;
   if (type === 'silence')
-    return `only new connections to ${server} work: give the client a timeout or a heartbeat that makes it connect again`;
+    return `only new connections to ${server} work: give each call a timeout in the client, and close the connection when it expires`;
   const calls = failure.ran.result.topology?.calls.filter((call) => call.server === server) ?? [];
   const errors = calls.flatMap(({ readOnly }) => readOnly?.error ?? []).slice(0, 1);
   return [
     ...errors.map((error) => `the first refused write got: ${plainText(error)}`),
     failure.symptom.severity === 'crash'
-      ? 'catch that error and connect again, or check the role when connecting'
-      : `check the role when connecting, drop a connection on that error, or give connections a lifetime below ${formatMs(limitMsOf(failure, scenario))}`,
+      ? `catch that error and connect again${errors.length === 0 ? '' : ', or check the role when connecting'}`
+      : `check the role when connecting, drop a connection on that error, or give connections a lifetime below ${formatMs(limitMsOf(failure.symptom, scenario))}`,
     `if ${server} never fails over behind one address in production, as Aurora, RDS and ElastiCache do, leave this trial out with --except '${verbs.failover} ${server}'`,
   ].join('\n');
-}
-
-/** Returns how long the failed probe or action may take to work again. After any other failure, that is the shortest limit. */
-function limitMsOf({ symptom }: Failure<DatabaseFault>, { probes, actions }: Scenario): number {
-  const limits = [
-    ...probes.flatMap((probe) =>
-      probe.type === 'polled' ? { check: `probe ${probe.name}`, ms: probe.limits.outageMs ?? comebackMs } : [],
-    ),
-    ...actions.map(({ name, settleWithinMs }) => ({ check: `action ${name}`, ms: settleWithinMs })),
-  ];
-  const failed = limits.find(({ check }) => check === symptom.check);
-  return failed?.ms ?? Math.min(comebackMs, ...limits.map(({ ms }) => ms));
 }

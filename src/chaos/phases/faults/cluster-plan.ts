@@ -247,7 +247,7 @@ export class ClusterPlan {
       ...[...this.#ofTrials.values()].flat(),
       ...this.#ofReplication.values(),
       ...this.#ofSequences,
-      ...qualifiersOf('caveat', [
+      ...qualifiersOf('untried-fault', [
         ...unreached,
         ...this.#shortfalls.values(),
         ...unreplaced

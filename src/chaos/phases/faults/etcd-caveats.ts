@@ -20,7 +20,7 @@ export function etcdQualifiers(
   entries: readonly FaultEntry[],
 ): readonly Qualifier[] {
   const uses = groupUses(topology);
-  const caveats = qualifiersOf('caveat', [
+  const caveats = qualifiersOf('unchecked-etcd-use', [
     ...uses.filter(mayHoldLease).flatMap((use) => ttlCaveat(use, scenario.explore.holdMs) ?? []),
     ...entries
       .filter(hadNoEvent)

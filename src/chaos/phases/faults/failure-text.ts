@@ -138,7 +138,7 @@ function scratchHint({ trial, ran }: Failed): string | undefined {
 /** A silent connection causes no error that a finding could quote. */
 function silenceHint({ trial, symptom }: Failed): string | undefined {
   if (symptom.type !== 'outage' || !faultsIn(trial).some(isPermanent)) return undefined;
-  return 'the old connections stay silent, and only new ones work: give the client a timeout or a heartbeat that makes it reconnect';
+  return 'the old connections stay silent, and only new ones work: give each call a timeout in the client, and close the connection when it expires';
 }
 
 /** A limit on `latency` withdraws the excuse for a slow dependency, which the user may not have intended. */

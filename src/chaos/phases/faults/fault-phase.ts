@@ -222,13 +222,13 @@ export class FaultPhase implements BatchPhase<Move> {
         ...this.#clusters.qualifiers(entries),
         ...(this.#unverifiedCut === undefined ? [] : [qualifier('not-covered', this.#unverifiedCut)]),
         ...etcdQualifiers(this.#options.scenario, this.#topology, entries),
-        ...qualifiersOf('caveat', [
+        ...qualifiersOf('untried-fault', [
           ...(leftOut.length === 0 ? [] : [`the trial of routine operations leaves out ${listed(leftOut, 'and')}`]),
           ...entries
             .filter(({ trial, hasMissed }) => hasMissed && (isOperations(trial) || disasterOf(trial) !== undefined))
             .map(({ trial, detail }) => `${trialWords(trial)} was not tried: ${detail}`),
-          ...this.#slowReconnects.values(),
         ]),
+        ...qualifiersOf('caveat', this.#slowReconnects.values()),
       ],
     };
   }

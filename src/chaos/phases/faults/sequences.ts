@@ -122,7 +122,7 @@ export async function planSequences(
       : `${cluster.name} does not get the election ${names.length === 1 ? 'sequence' : 'sequences'} ${listed(names, 'and')}: ${reason}`,
   );
   const untested = [...snapshotGaps(allowed, sequences, cluster), ...changeGaps(files, cluster)];
-  return { sequences, qualifiers: [...qualifiersOf('untested', untested), ...qualifiersOf('caveat', reasons)] };
+  return { sequences, qualifiers: [...qualifiersOf('untested', untested), ...qualifiersOf('untried-fault', reasons)] };
 }
 
 /** The error is the reason for which the sequence is left out. */

@@ -1,6 +1,7 @@
 /** Puts single faults, pairs and the other trials into words, and says how many a search has tried. Pure. */
 import { counted, firstOf, listed } from '../../../base/english.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
+import { crashFix } from '../../search/fix.ts';
 import { cutOffSentences, hasRun, inconclusiveClause } from '../../search/ledger.ts';
 import type { Wording } from '../../search/phase.ts';
 import type { TrialResult } from '../../search/result.ts';
@@ -12,7 +13,7 @@ import { injectedIn } from './injected.ts';
 import { type Move, sequencesIn, type Trial } from './move.ts';
 import { isRerun } from './plain-kills.ts';
 import { sequenceVerbs } from './sequence-steps.ts';
-import { isOperations, trialSentence, trialWords, unrolled } from './trial.ts';
+import { isOperations, takesBackData, trialSentence, trialWords, unrolled } from './trial.ts';
 import { isVaried } from './variations.ts';
 
 /** `learned` describes the application as known so far. */
@@ -23,6 +24,7 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
     summary: summarySentences,
     faultsOf: (failure) => trialWords(injectedIn(failure)),
     explain: (failure) => failureText(failure, scenario),
+    fixOf: (failed) => (hitsOnlyOthers(failed.trial, failed.symptom.subject) ? crashFix(failed) : undefined),
 
     describe(trial: Trial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
       const targets = unrolled(trial).map((move) => (move.type === 'fault' ? aimText(move.choice.aim) : move.cluster));
@@ -40,6 +42,11 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
       return [`${learned()}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`];
     },
   };
+}
+
+/** Whether the trial only disturbs what this entry calls, and leaves its data alone. */
+function hitsOnlyOthers(trial: Trial, entry: string): boolean {
+  return !takesBackData(trial) && trial.every((move) => move.type === 'fault' && move.choice.aim.group !== entry);
 }
 
 const nouns = [

@@ -120,7 +120,7 @@ export class RacePhase implements LivePhase<RaceMove> {
       ...[
         ...this.#notes,
         ...(isUnchecked ? ['a lost update with two different values shows only with an expect'] : []),
-      ].map((note) => qualifier('caveat', `races: ${note}`)),
+      ].map((note) => qualifier('unchecked-writes', `races: ${note}`)),
     ];
     return { qualifiers, questions: distinctQuestions(this.#questions) };
   }

@@ -9,7 +9,7 @@ import type { Bypass } from '../../../faults/links/bypasses.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import { faultAt, type Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
-import type { CheckReport, StepResult } from '../../result/result.ts';
+import type { ActionSpan, CheckReport, StepResult } from '../../result/result.ts';
 import { leavesOf } from '../../scenario/references.ts';
 import type { Overlap } from '../../scenario/scenario.ts';
 import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
@@ -18,6 +18,7 @@ import { inconclusive, judge } from '../judge.ts';
 import { credentialLengthMin } from '../options/secrets.ts';
 import type { Execution } from './action.ts';
 import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
+import { actionSpanOf } from './action-span.ts';
 import { AtomicCheck, type AtomicVerdict } from './atomic-check.ts';
 import { bypassesOf, databaseFilesOf } from './bypasses.ts';
 import { learnLateCalls, learnProfile } from './learn.ts';
@@ -112,6 +113,10 @@ export class Actions {
     );
   }
 
+  get spans(): readonly ActionSpan[] {
+    return [...this.#actions].flatMap(([name, { executions }]) => actionSpanOf(name, executions, this.violation) ?? []);
+  }
+
   /** Call this before any process starts. */
   async prepare({ forms }: Redactor): Promise<void> {
     if (this.#actions.size > 0) await this.#tracer.prepare(forms.filter(({ length }) => length >= credentialLengthMin));
@@ -132,7 +137,9 @@ export class Actions {
       recover(this.#named(name), this.#atomicChecks.get(name)),
     );
     this.#recoveredMs.set(name, this.#context.clock.monotonicMs());
-    this.#record(violation);
+    const profile = this.#profiles.get(name);
+    const handler = profile?.ok ? profile.value.sites[0]?.call.caller : undefined;
+    this.#record(violation && { ...violation, ...(handler !== undefined && { handler }) });
     return violation ?? { outcome: 'passed', ...figures };
   }
 

@@ -136,7 +136,7 @@ export class AtomicCheck {
     this.scope = {
       required: requiredText(this.#baseline),
       problem: problemOf(this.#baseline),
-      qualifiers: [...qualifiersOf('not-covered', unseen), ...qualifiersOf('caveat', leftOut)],
+      qualifiers: [...qualifiersOf('not-covered', unseen), ...qualifiersOf('unchecked-writes', leftOut)],
     };
   }
 
@@ -311,7 +311,7 @@ export class AtomicCheck {
   /** Compares all executions once more, because a retry in the background writes later. */
   async conclude(): Promise<CheckReport> {
     const { problem, qualifiers, required } = this.scope;
-    const [blockers, limits] = [textsOf(qualifiers, 'not-covered'), textsOf(qualifiers, 'caveat')];
+    const [blockers, limits] = [textsOf(qualifiers, 'not-covered'), textsOf(qualifiers, 'unchecked-writes')];
     const subject = this.#action.plan.name;
     if (problem !== null) return { ...inconclusive('atomic', [problem, ...blockers, ...limits].join('; ')), subject };
     const executions = this.#action.executions.slice(this.#firstExecutionAt);

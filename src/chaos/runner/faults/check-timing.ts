@@ -90,6 +90,7 @@ const table = {
   action: ofRecovery,
   'etcd-use': ofRecovery,
   atomic: ofSafety,
+  pool: ofRecovery,
   race: ofSafety,
   process: ofSafety,
   application: ofSafety,

@@ -1,4 +1,5 @@
 /** Finds the error message and the stack frames in the last output of a crashed program. Pure. */
+import { isWithin } from '../../../base/paths.ts';
 
 /** A stack trace that is followed by more lines than this did not end the program. */
 const trailerLinesMax = 10;
@@ -9,6 +10,11 @@ const pythonFrame = /^ {2}File ".*", line \d+/;
 const indentedFrame = /^\s+(?:at|from) \S/;
 /** A frame as `backtrace_symbols()` or a debugger prints it. */
 const nativeFrame = /\[0x[\da-f]+\]$|^\s*#\d+ +0x[\da-f]+ /;
+/** The file of a frame: quoted in Python, and otherwise followed by its line. */
+const framePath =
+  /File "(.*)", line \d|(?:\(|\b(?:at|from) (?:async )?(?![^(]*\(.*:\d)|^\t(?!at |from ))(?:file:\/\/)?([^()]+?):\d/;
+/** The runtime's own modules, and the folders into which package managers install. */
+const foreignPath = /^(?:node:|<)|(?:^|\/)(?:node_modules|site-packages|dist-packages|vendor)\//;
 /** Two frames of one trace have at most this many lines between them: a function, or source code with carets. */
 const frameGapMax = 2;
 
@@ -49,6 +55,26 @@ export function crashFramesOf(lines: readonly string[]): readonly number[] {
   // Earlier traces are of handled errors, and later traces of other threads.
   const errorAt = lines.findLastIndex((line) => line.trim() !== '' && error.startsWith(line));
   return traces.map((trace) => trace.filter((at) => at > errorAt)).find(({ length }) => length > 0) ?? [];
+}
+
+/** Returns the innermost frame of the last trace that is in the project's own code. `project` is the working folder. */
+export function projectFrameOf(lines: readonly string[], project: string): string | undefined {
+  return crashFramesOf(lines)
+    .flatMap((at) => lines[at] ?? [])
+    .find((frame) => {
+      const [, quoted, plain] = framePath.exec(frame) ?? [];
+      const path = quoted ?? plain ?? '<unknown>';
+      const isOwn = !path.startsWith('/') || isWithin(project, path);
+      return isOwn && !foreignPath.test(path.startsWith('/') ? path.slice(project.length) : path);
+    });
+}
+
+/** Returns the lines up to the end of their last trace, as if the program had ended there. Empty without a trace. */
+export function untilLastTrace(lines: readonly string[]): readonly string[] {
+  const last = lines.findLastIndex((line) => [goFrame, pythonFrame, indentedFrame].some((frame) => frame.test(line)));
+  if (!pythonFrame.test(lines[last] ?? '')) return lines.slice(0, last + 1);
+  // Python prints the exception below its trace.
+  return lines.slice(0, lines.findIndex((line, at) => at > last && isUnindented(line)) + 1);
 }
 
 /** Returns the file watcher that reports in this output that its program has crashed, or null. */

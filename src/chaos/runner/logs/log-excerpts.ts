@@ -5,12 +5,14 @@ import { groupBy } from '../../../base/group-by.ts';
 import { abridged } from '../../../base/shortened.ts';
 import { maskPasswords } from '../../../base/shown-url.ts';
 import type { ProcessOutput } from '../../result/result.ts';
-import { crashErrorOf, crashFramesOf, errorWord } from './crash-error.ts';
+import { crashErrorOf, crashFramesOf, errorWord, projectFrameOf, untilLastTrace } from './crash-error.ts';
 import { shapeOf } from './line-shape.ts';
 
 export interface FailedLog extends ProcessOutput {
   /** If `lines` continue after the verdict: the last lines before the verdict. Empty if those lines are unknown. */
   readonly untilVerdict?: readonly string[];
+  /** The working folder, if the process is part of an application. */
+  readonly project?: string | undefined;
 }
 
 const processesMax = 3;
@@ -23,7 +25,7 @@ const traceLine =
 
 /**
  * Returns an excerpt of each log that differs from the baseline in more than numbers and ids. An excerpt has the error
- * and the innermost frames of a crash, then new lines that no earlier log has, and then the last line before the
+ * and the frames of a crash, then new lines that no earlier log has, and then the last line before the
  * verdict.
  */
 export function logExcerpts(
@@ -33,8 +35,9 @@ export function logExcerpts(
 ): readonly ProcessOutput[] {
   const usual = new Set(baseline.flatMap(({ lines }) => lines.map(shapeOf)));
   const known = new Set(usual);
-  const excerpts = logs.map(({ name, lines, untilVerdict }) => {
-    const { crash, messages } = name === crashed ? splitCrash(lines) : { crash: [], messages: lines.filter(isMessage) };
+  const excerpts = logs.map(({ name, lines, untilVerdict, project }) => {
+    const { crash, messages } =
+      name === crashed ? splitCrash(lines, project) : { crash: [], messages: lines.filter(isMessage) };
     const byShape = groupBy(messages, shapeOf);
     const fresh = [...byShape].flatMap(([shape, similar]) => (known.has(shape) ? [] : similar.slice(0, 1)));
     for (const line of lines) known.add(shapeOf(line));
@@ -53,11 +56,31 @@ export function logExcerpts(
     .map(({ name, lines }) => ({ name, lines }));
 }
 
-/** `crash` has the error and the innermost frames, and `messages` the other lines that are not part of a trace. */
-function splitCrash(lines: readonly string[]): Record<'crash' | 'messages', readonly string[]> {
+/**
+ * Returns the last exception of a log with its nearest frame in the project. Without a trace, it returns the most
+ * frequent error that the baseline lacks, and of equals the first. Empty if there is neither.
+ */
+export function exceptionLines(baseline: readonly ProcessOutput[], { lines, project }: FailedLog): readonly string[] {
+  const usual = new Set(baseline.flatMap((log) => log.lines.map(shapeOf)));
+  const traced = untilLastTrace(lines);
+  const exception = crashErrorOf(traced);
+  if (exception !== undefined && !usual.has(shapeOf(exception)))
+    return [exception, (project && projectFrameOf(traced, project)) || []].flat().map(shown);
+
+  const errors = lines.filter((line) => isMessage(line) && errorWord.test(line) && !usual.has(shapeOf(line)));
+  const [similar = []] = [...groupBy(errors, shapeOf).values()].sort((a, b) => b.length - a.length);
+  return similar.slice(0, 1).map((line) => folded(line, similar));
+}
+
+/**
+ * `crash` has the error, and the nearest frame in the project or else the innermost frames. `messages` has the other
+ * lines that are not part of a trace.
+ */
+function splitCrash(lines: readonly string[], project?: string): Record<'crash' | 'messages', readonly string[]> {
   const error = crashErrorOf(lines);
   const frames = crashFramesOf(lines);
-  const crash = [error ?? [], ...frames.slice(0, framesMax).map((at) => lines[at] ?? [])].flat();
+  const own = project === undefined ? undefined : projectFrameOf(lines, project);
+  const crash = [error ?? [], own ?? frames.slice(0, framesMax).flatMap((at) => lines[at] ?? [])].flat();
   // Go prints each function unindented, above its file.
   const isOfTrace = (line: string, at: number): boolean =>
     frames.includes(at) || isIndented(line) || (line.endsWith(')') && lines[at + 1]?.startsWith('\t') === true);

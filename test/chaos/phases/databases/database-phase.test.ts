@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
+import { qualifier } from '../../../../src/base/qualifier.ts';
 import { DatabasePhase } from '../../../../src/chaos/phases/databases/database-phase.ts';
 import { databaseFaultsOf, faultWords } from '../../../../src/chaos/phases/databases/faults.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
@@ -10,7 +11,9 @@ import { databaseLines } from '../../../../src/chaos/search/database-table.ts';
 import { Deadline } from '../../../../src/chaos/search/deadline.ts';
 import { SearchEngine } from '../../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../../src/chaos/search/finding.ts';
+import { itemsOf } from '../../../../src/chaos/search/items.ts';
 import type { Script } from '../../../../src/chaos/search/lab.ts';
+import { closingLines } from '../../../../src/chaos/search/report.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';
 import { Violations } from '../../../../src/chaos/search/violations.ts';
@@ -30,7 +33,11 @@ function writes(caller: string, server: string, rest: Partial<CallFacts> = {}): 
 }
 
 function topologyOf(calls: readonly CallFacts[]) {
-  return { participants, tasks: ['seed'], calls, processes: [] };
+  const processes = ['web', 'worker'].map(
+    (name) =>
+      ({ name, group: name, type: 'service', cwd: '/shop', hasReadyCheck: false, port: null, dependsOn: [] }) as const,
+  );
+  return { participants, tasks: ['seed'], calls, processes };
 }
 
 it.each<[string, readonly CallFacts[], readonly string[]]>([
@@ -42,6 +49,11 @@ it.each<[string, readonly CallFacts[], readonly string[]]>([
   [
     'one that also hits a process which has only read so far',
     [writes('web', 'db'), { ...call('worker', 'db'), protocol: 'postgres' }],
+    ['web=db,worker=db'],
+  ],
+  [
+    'one that also hits a process which has only connected so far',
+    [writes('web', 'db'), call('worker', 'db')],
     ['web=db,worker=db'],
   ],
   ['none for a server that is only read', [{ ...call('web', 'db'), protocol: 'postgres' }], []],
@@ -59,11 +71,19 @@ it.each<[string, readonly CallFacts[], readonly string[]]>([
 const noEffect = 'no connection was made read-only';
 const withAction = 'actions: { action: { exec: order } }\nexplore: { only: [stale-primary, restart db, silence] }';
 
+interface Machine {
+  /** Returns the fields of a run's result that differ from the usual ones. `count` is the run's number, from 1. */
+  resultOf?(steps: string, count: number): Partial<ScenarioResult>;
+  /** How long the run without faults has taken. With this field, several stacks may run. */
+  readonly firstRunMs?: number;
+}
+
 /** `checksOf` returns the checks that do not pass in a run with these steps, which are JSON. */
 async function search(
   checksOf: (steps: string) => readonly CheckReport[],
   text = 'probes: { order: { exec: order, outage: 4s } }\nexplore: { only: [stale-primary, restart db] }',
   calls: readonly CallFacts[] = [writes('web', 'db')],
+  { resultOf, firstRunMs }: Machine = {},
 ) {
   const scenario = scenarioOf(text);
   const topology = topologyOf(calls);
@@ -71,13 +91,16 @@ async function search(
   const scripts: Script[] = [];
   const weakened: string[] = [];
   const clock = new ManualClock();
+  const deadline = new Deadline(clock, 400_000, new AbortController().signal);
+  await clock.advance(firstRunMs ?? 0);
   const engine = new SearchEngine({
+    ...(firstRunMs !== undefined && { jobLimit: { jobs: null } }),
     violations,
     topology,
     lab: {
       room: () => setImmediate('any'),
       async run(script, purpose) {
-        scripts.push(script);
+        const count = scripts.push(script);
         await clock.advance(20_000);
         const checks = checksOf(JSON.stringify(script.steps)).map(judge);
         const outcome = severest(checks.map((check) => check.outcome));
@@ -93,16 +116,17 @@ async function search(
           checks: missed.length > 0 ? [] : checks,
           steps,
           topology,
+          ...resultOf?.(JSON.stringify(script.steps), count),
         } as unknown as ScenarioResult; // the engine reads no more
         const ran = { result, symptoms: symptomsOf(result), logs: [], evidence: null };
         violations.record(ran, purpose);
         return ran;
       },
     },
-    deadline: new Deadline(clock, 400_000, new AbortController().signal),
+    deadline,
     selection: new TrialSelection(scenario.explore),
     phases: [
-      new DatabasePhase(scenario, databaseFaultsOf(topology, scenario)),
+      new DatabasePhase(scenario, (known) => databaseFaultsOf(known, scenario)),
       new FaultPhase({ scenario, probed: [], random: seededRandom(1), exclusionsOf: async () => new Map() }),
     ],
     listener: {
@@ -188,7 +212,7 @@ it('with an action, the three faults of each database run before any repetition,
     '  cache   ✓ 3.2 s                   ✓ 3.2 s   ✓ 3.2 s',
   ]);
   expect(result.findings.map(({ title }) => title)).toEqual([
-    'the action stays down after db fails over and new connections reach its read-only old primary',
+    'the action stays down after db fails over',
     'a request hangs, although later ones work, after the open connections to db go silent',
   ]);
 });
@@ -235,3 +259,131 @@ it.each<[string, readonly CallFacts[]]>([
     expect(faultsOf(scripts).join()).not.toContain('stale-primary');
   },
 );
+
+const onlyDatabases = 'actions: { action: { exec: order } }\nexplore: { only: [stale-primary] }';
+const both = [writes('web', 'db'), writes('worker', 'db')];
+
+describe('a caller that the run without faults has not seen', () => {
+  const late: CallFacts = { ...call('worker', 'db'), protocol: 'postgres' };
+  const from = (first: number) => ({
+    resultOf: (_: string, count: number) =>
+      count < first ? {} : { topology: topologyOf([writes('web', 'db'), late]) },
+  });
+  const workerCrash = { ...crash, subject: 'worker' };
+
+  it.each([
+    ['in the trial itself', 1],
+    ['after the trial has passed', 2],
+  ])('gets the fault too if it appears %s', async (_, first) => {
+    const checksOf = (steps: string) => (steps.includes('stale-primary --link web=db,worker=db') ? [workerCrash] : []);
+    const text = onlyDatabases.replace('stale-primary', 'stale-primary, restart db');
+    const result = await search(checksOf, text, undefined, from(first));
+    expect([result.outcome, result.databases?.[0]?.cells[0]?.text]).toEqual(['failed', 'worker crashes']);
+  });
+
+  it('leaves no pass if the fault has come before its first call', async () => {
+    const qualifiers = [qualifier('silent-process', 'worker has made no call')];
+    const result = await search(() => [], onlyDatabases, both, { resultOf: () => ({ qualifiers }) });
+    expect([result.outcome, result.summary]).toEqual([
+      'inconclusive',
+      expect.stringContaining('worker has made no call'),
+    ]);
+  });
+});
+
+it('has codes of their own for an idle read-only connection, and for the connections that a failover has missed', async () => {
+  const readOnly = { connections: 1, open: 1, error: 'READONLY', stuck: { connections: 1, twiceSinceMs: 0 } };
+  const aftermath = { summary: '', gaps: ['worker uses TLS'], readOnly };
+  const faults = [{ type: 'stale-primary', command: '', text: '', fromMs: 0, toMs: 1, aftermath }];
+  const result = await search(() => [], onlyDatabases, [writes('web', 'db', { readOnly })], {
+    resultOf: () => ({ faults }),
+  });
+  expect([result.outcome, result.qualifiers.map(({ code }) => code), result.caveats.length]).toEqual([
+    'passed',
+    ['partial-failover', 'read-only-connection'],
+    2,
+  ]);
+});
+
+describe('the things to fix', () => {
+  const down: CheckReport = { ...failed, kind: 'action', subject: 'action', code: 'not-recovered', handler: 'web' };
+  const inTrials = (report: (steps: string) => CheckReport) => (steps: string) =>
+    steps.includes('recovers') ? [report(steps)] : [];
+
+  it('are one for the crashes of a process, of which only the first is repeated', async () => {
+    const ofFault = (steps: string) => ({
+      ...crash,
+      error: steps.includes('silence') ? 'Error: timeout' : 'Error: reset',
+    });
+    const result = await search(inTrials(ofFault), withAction);
+    expect(result.findings.map(({ runs, outcome }) => `${runs} ${outcome}`)).toEqual([
+      '3 failed',
+      '1 failed',
+      '1 failed',
+    ]);
+    expect(result.databases?.[0]?.cells.map(({ outcome }) => outcome)).toEqual(['failed', 'failed', 'failed']);
+    expect(closingLines({ ...result, flags: [], folder: '/shop' }, { foundFolder: 'found' })).toEqual([
+      '',
+      '1 thing to fix:',
+      '1. web crashes when a call fails  stale-primary-db and 2 more',
+      '   web exits, and does no work until something restarts it.',
+      expect.any(String),
+      '   3 triggers: db fails over; db restarts; and 1 more',
+      expect.stringMatching(/^ {3}fix: catch/),
+      '   see reference/stale-primary.md#if-a-process-crashes',
+      '',
+      ...databaseLines(result),
+      'next: fix the application until this passes: clusterctl chaos run found',
+      '  in /shop',
+    ]);
+  });
+
+  it('are repeated each if the first does not fail again', async () => {
+    let failovers = 0;
+    const checksOf = (steps: string) =>
+      steps.includes('recovers') && (!steps.includes('stale-primary') || ++failovers === 1) ? [crash] : [];
+    const { findings } = await search(checksOf, withAction);
+    expect(findings.map(({ failures, runs }) => `${failures} of ${runs}`)).toEqual(['1 of 3', '3 of 3', '1 of 1']);
+  });
+
+  it('stay apart for two processes', async () => {
+    const ofFault = (steps: string) => ({ ...crash, subject: steps.includes('silence') ? 'worker' : 'web' });
+    const { findings } = await search(inTrials(ofFault), withAction, both);
+    expect(itemsOf(findings).map(({ title }) => title)).toEqual([
+      'web crashes when a call fails',
+      'worker crashes when a call fails',
+    ]);
+  });
+
+  it('stay apart for two remedies, name the process that has failed, and give the limit', async () => {
+    const readOnly = { connections: 1, open: 1, error: 'READONLY', stuck: { connections: 1, twiceSinceMs: 0 } };
+    const stuckTopology = topologyOf([writes('web', 'db', { readOnly }), writes('worker', 'db')]);
+    const text = withAction.replace('exec: order', 'exec: order, settleWithin: 4s');
+    const { findings } = await search(
+      inTrials(() => down),
+      text,
+      both,
+      {
+        resultOf: (steps) => (steps.includes('stale-primary') ? { topology: stuckTopology } : {}),
+      },
+    );
+    expect(itemsOf(findings).map(({ title, findings: [{ fix }] }) => [title, fix?.manual?.replace(/.*#/, '')])).toEqual(
+      [
+        ['web keeps a read-only connection after a managed failover', 'if-your-application-stays-read-only'],
+        ['web does not recover after its connections were reset', 'if-a-process-crashes'],
+        ['web does not recover when its connections go silent', 'if-a-connection-goes-silent'],
+      ],
+    );
+    expect(findings[0]?.fix?.harm).toBe('The action stays down for more than 4 s after the fault.');
+  });
+});
+
+it.each([
+  [3_000, ''],
+  [30_000, 'stale-primary --link web=db'],
+])('after a first run of %i ms, the first stack has the faults "%s"', async (firstRunMs, faults) => {
+  const { scripts } = await search(() => [], withAction, undefined, { firstRunMs });
+  // Two copies without faults come before any two trials.
+  expect(faultsOf(scripts).slice(0, 3).toSorted()).toEqual(['', '', 'stale-primary --link web=db']);
+  expect(faultsOf(scripts)[0]).toBe(faults);
+});

@@ -62,7 +62,10 @@ it('assumes every use under TLS, and says so', async () => {
 });
 
 it('names a hold for a TTL that is too long, and waits that TTL out with it', async () => {
-  expect((await planned({ ttls: [300] })).caveats).toEqual([expect.stringContaining('hold: 330s')]);
+  const { phase, urgent } = await planned({ ttls: [300] });
+  expect(phase.limits(urgent).qualifiers).toMatchObject([
+    { code: 'unchecked-etcd-use', text: expect.stringContaining('hold: 330s') },
+  ]);
   const { words, caveats } = await planned({ ttls: [300] }, 'explore: { hold: 330s }');
   expect(caveats).toEqual([]);
   expect(words).toContain('kill all --for 5m30s, then wait 5m2s');

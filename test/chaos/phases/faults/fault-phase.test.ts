@@ -13,7 +13,7 @@ import { Deadline } from '../../../../src/chaos/search/deadline.ts';
 import { SearchEngine } from '../../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../../src/chaos/search/finding.ts';
 import type { Lab, WrittenStep } from '../../../../src/chaos/search/lab.ts';
-import { explorationHtml } from '../../../../src/chaos/search/report.ts';
+import { explorationHtml } from '../../../../src/chaos/search/page.ts';
 import { rateText } from '../../../../src/chaos/search/result.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';

@@ -114,6 +114,6 @@ describe('a search in which nobody took over from the leader', () => {
     const { phase, texts } = await planned('load: false');
     phase.observe({ result: { steps: [step], checks: [] } } as unknown as Ran);
     phase.observe({ result: { steps: [], checks: [], failedOver: ['db'] } } as unknown as Ran);
-    expect([texts('no-successor'), texts('caveat')]).toEqual([[], ['db did not fail over: nobody took over']]);
+    expect([texts('no-successor'), texts('untried-fault')]).toEqual([[], ['db did not fail over: nobody took over']]);
   });
 });

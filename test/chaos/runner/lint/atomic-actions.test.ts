@@ -6,7 +6,10 @@ import { scenarioOfCommands } from '../../../../src/chaos/scenario/from-commands
 import { scenarioOf } from '../../phases/faults/shop.ts';
 
 const textOf = (command: string) =>
-  scenarioOfCommands({ commands: [command], prepare: null, answers: mergedAnswers() }, { procfile: 'Procfile' });
+  scenarioOfCommands(
+    { commands: [command], prepare: null, settleWithinMs: null, answers: mergedAnswers() },
+    { procfile: 'Procfile' },
+  );
 
 function complaintsOf(command: string): string {
   const scope = { participants: [], variables: [], chosenPorts: ['CLUSTERCTL_PORT_WEB'], variablesIn: () => [] };

@@ -1,0 +1,76 @@
+/**
+ * Groups the findings of a search into the things to fix. Pure.
+ *
+ * Example: the worker crashes in eight trials, with three different errors. Each of its findings has a scenario, but one
+ * change mends them all, so they are one item with eight triggers. Any finding without a shared fix is an item by itself.
+ */
+import { groupBy } from '../../base/group-by.ts';
+import type { PagePlace } from '../evidence/report.ts';
+import type { ProcessOutput } from '../result/result.ts';
+import { shapeOf } from '../runner/logs/line-shape.ts';
+import type { Exploration, Finding } from './result.ts';
+
+export interface Item {
+  /** From 1. */
+  readonly number: number;
+  readonly title: string;
+  /** The worst first. It gives the item its outcome, its harm and its remedy. */
+  readonly findings: readonly [Finding, ...Finding[]];
+  /** The descriptions of the trials that have failed. */
+  readonly triggers: readonly string[];
+  /** One for each place in the code. */
+  readonly exceptions: readonly ProcessOutput[];
+}
+
+/** `findings` have the worst first, and so have the items. */
+export function itemsOf(findings: readonly Finding[]): readonly Item[] {
+  const groups = groupBy(findings, (finding) => finding.fix?.shared?.id ?? finding);
+  return [...groups.values()].flatMap(([first, ...others], at) => {
+    if (first === undefined) return [];
+    const all = [first, ...others] as const;
+    const byPlace = groupBy(
+      all.flatMap(({ exception }) => exception ?? []),
+      ({ lines: [error = '', frame] }) => frame ?? shapeOf(error),
+    );
+    return {
+      number: at + 1,
+      title: first.fix?.shared?.title ?? first.title,
+      findings: all,
+      triggers: [...new Set(all.flatMap(({ triggers = [] }) => triggers))],
+      exceptions: [...byPlace.values()].flatMap((alike) => alike.slice(0, 1)),
+    };
+  });
+}
+
+export function itemOf(file: string | null | undefined, items: readonly Item[]): Item | undefined {
+  return items.find(({ findings }) => findings.some((finding) => finding.file === file));
+}
+
+/** Returns the id of the item's section in the page of the search. */
+export function anchorOf({ number }: Item): string {
+  return `item-${number}`;
+}
+
+/** Returns the title and the item of each failed trial's page, by the folder of its evidence. */
+export function trialPagesOf({
+  findings,
+  trials,
+}: Pick<Exploration, 'findings' | 'trials'>): ReadonlyMap<string, Pick<PagePlace, 'title' | 'item'>> {
+  const items = itemsOf(findings);
+  const pages = [
+    ...trials.map(({ evidence, finding: file, outcome, description }) => ({
+      evidence: outcome === 'failed' ? evidence : null,
+      file,
+      titleOf: (item: Item) => `${item.title} (here, ${description})`,
+    })),
+    // Of two findings in one run, the worse comes last, and so names the page.
+    ...findings.toReversed().map(({ evidence, file, title }) => ({ evidence, file, titleOf: () => title })),
+  ];
+  return new Map(
+    pages.flatMap(({ evidence, file, titleOf }) => {
+      const item = itemOf(file, items);
+      if (evidence === null || item === undefined) return [];
+      return [[evidence, { title: titleOf(item), item: { number: item.number, anchor: anchorOf(item) } }] as const];
+    }),
+  );
+}
