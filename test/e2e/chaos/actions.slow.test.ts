@@ -114,8 +114,8 @@ explore: { only: [call] }`,
     expect(output).toMatch(/response to call 1 of save: store "POST \/rows" +3 of 3/);
     expect(output).toMatch(/^Tried 1 of \d faults at calls\.\nNot tried: \d skipped after a finding\./m);
     expect(output).toContain('retrying after an error');
-    // The title stands at the sighting, after the repetitions, above its story at the end, and in the list of findings.
-    expect(output.match(/response to call 1 of save/g)).toHaveLength(4);
+    // The title stands at the sighting, after the repetitions, and in the list of things to fix.
+    expect(output.match(/response to call 1 of save/g)).toHaveLength(3);
     expect(read('report/report.html')).toContain('class="hit">1. POST /rows (response lost)');
     expect(readdirSync(join(folder, 'found'))).toEqual(['save-1.yaml']);
     expect(read('found/save-1.yaml')).not.toMatch(/s3cret|stored twice/);

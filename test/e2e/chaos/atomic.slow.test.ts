@@ -49,7 +49,7 @@ describe('an atomic action', () => {
     const only = 'explore: { only: [call --lose-response, call --lose-request] }';
     const { chaos, read, repeatsElsewhere } = shop(context, 'order', `settle: 0s\n${only}`);
     expect(await chaos('explore shop.yaml --report report', 1)).toMatch(
-      /will leave test rows.*POST \/orders\n +✗ unsafe gap {2}\S+ {2}missing \S/s,
+      /POST \/orders\n +✗ unsafe gap {2}\S+ {2}missing \S/s,
     );
     const { findings }: Exploration = JSON.parse(read('report/result.json'));
     expect(findings).toMatchObject([

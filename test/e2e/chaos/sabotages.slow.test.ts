@@ -78,7 +78,7 @@ steps:
   - run: ${clusterctl} stop db
   - fault: kill web
   - wait: recovered
-cluster: { procfile: Procfile, members: 1 }
+cluster: { procfile: Procfile, members: 1, readyWithin: 25s }
 fair: true
 load: false
 settle: 0s`,

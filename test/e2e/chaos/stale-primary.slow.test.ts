@@ -86,7 +86,7 @@ describe.skipIf(programOnPath('redis-server') === null)('stale-primary (needs re
       1,
     );
     expect(output).toMatch(
-      /managed failover\n {2}cache {3}✗ order stays down\nfound: .*\n {2}web holds 1 read-only connection to cache/,
+      /1\. web keeps a read-only connection .*more than 2 s.*managed failover\n {2}cache {3}✗ order stays down\n/s,
     );
     await repeatsElsewhere('report');
     const found = read('found/stale-primary-cache-1.yaml');
