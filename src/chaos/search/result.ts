@@ -175,6 +175,8 @@ const caveatCodes = [
   'read-only-connection',
   'unchecked-etcd-use',
   'secondary-failure',
+  'shared-broker',
+  'unread-settings',
 ] as const;
 
 /** Returns the list together with the released fields that are made from the list. */
