@@ -9,6 +9,7 @@ import { launch } from '../base/launch/handover.ts';
 import { plainText } from '../base/plain-text.ts';
 import { type Qualifier, type QualifierLevel, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import type { Platform } from '../base/system/platform.ts';
 import type { FaultController } from '../faults/control/controller.ts';
 import { removalWarnings } from '../faults/declared/removal-notes.ts';
@@ -203,11 +204,12 @@ export class Run {
       privateServers: resources.privateServers,
       calls: async () => [...(await this.#tappedCalls()), ...(await openCalls(this.supervisor.processes))],
     });
+    const publishing = new SerialQueue();
     resources.privateServers.attach({
       processes: () => this.supervisor.processes,
       participants: () => this.participants,
       copyText: (caller, port) => this.calls.copyText(caller, port),
-      publishServices: () => publishServices(resources),
+      publishServices: () => publishing.run(() => publishServices(resources)),
       ownFolder: (folder) => this.supervisor.ownFolders([folder]),
     });
     if (resources.privateServers.needsWatch)

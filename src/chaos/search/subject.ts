@@ -19,6 +19,7 @@ import { recoveredWithinMs } from '../scenario/parse-steps.ts';
 import { type AwaitedEtcd, catchUpDefaultMs, type ExplorePlan, type Scenario } from '../scenario/scenario.ts';
 import type { ScenarioFile } from '../scenario-file.ts';
 import { recovered, type Script, type WrittenStep } from './lab.ts';
+import { isAddress } from './reach.ts';
 import { holdOf, longFactor } from './timing.ts';
 
 export interface Subject extends ScenarioFile {
@@ -195,8 +196,10 @@ export function scenarioText(
   if (!isQuiet && awaitEtcd !== undefined && !document.has('awaitEtcd'))
     document.set('awaitEtcd', document.createNode(writtenAwaitEtcd(awaitEtcd), { flow: true }));
   for (const key of ['name', 'explore', 'steps', 'passwordsFrom', 'relativeTo', 'rounds']) document.delete(key);
-  const { notData } = scenario.explore;
-  if (notData.length > 0) document.setIn(['explore', 'notData'], document.createNode(notData, { flow: true }));
+  // These keep the user's consent.
+  const { notData, except } = scenario.explore;
+  for (const [key, entries] of Object.entries({ notData, except: except.filter(isAddress) }))
+    if (entries.length > 0) document.setIn(['explore', key], document.createNode(entries, { flow: true }));
   if (hasRaces) document.setIn(['explore', 'races'], 'true');
   const added = {
     cwd,

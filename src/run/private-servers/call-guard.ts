@@ -1,7 +1,9 @@
 /** Gathers the facts about a call of a test, for `decision.ts`. The tap, the preloaded files and the stand-ins all ask here. */
-import { existsSync } from 'node:fs';
+
+import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { system } from '../../base/system/system.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { realPath } from '../../supervisor/control/path.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import type { Target } from '../../supervisor/ports/quiet-check.ts';
@@ -52,6 +54,8 @@ const dnsPort = 53;
 export class CallGuard {
   settings: GuardSettings = { named: [], shared: new Set(), tolerated: new Set(), isTakenOver: async () => false };
   readonly #listeners: Listeners;
+  /** Every process may call the same socket, as that of the name service, and the search for its owner is slow. */
+  readonly #holders = new Map<string, StoreProcess | undefined>();
   readonly #protocols = new Map<string, Promise<Protocol | undefined>>();
 
   constructor(listeners: Listeners) {
@@ -179,7 +183,14 @@ export class CallGuard {
   }
 
   #holderOf(path: string): StoreProcess | undefined {
-    return storeProcesses().find(({ pid }) => system.unixPaths([pid]).has(path));
+    const { ino, ctimeMs } = tryOr(() => statSync(path), { ino: 0, ctimeMs: 0 });
+    const key = `${ino} ${ctimeMs} ${path}`;
+    if (!this.#holders.has(key))
+      this.#holders.set(
+        key,
+        storeProcesses().find(({ pid }) => system.unixPaths([pid]).has(path)),
+      );
+    return this.#holders.get(key);
   }
 
   #isShared(server: OutsideServer): boolean {

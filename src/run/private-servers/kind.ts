@@ -120,4 +120,6 @@ export interface Client {
   readonly socket: Socket;
   /** Resolves to whether it is a process of the test that runs as this user. That may take tens of milliseconds. */
   isKnown(): Promise<boolean>;
+  /** The same, if it has called a unix socket, or if the variables of the test may have led it away from one. */
+  isKnownAtSocket(): Promise<boolean>;
 }

@@ -84,15 +84,16 @@ export class Listeners {
     return (file.birthtimeMs || file.mtimeMs) + fileClockMs < this.#beganMs ? 'outside' : 'new';
   }
 
-  /** Resolves to whether a process of the test, or of the library's caller, has a connection from this port, and runs as this user. */
-  async isKnownCaller(localPort: number, remotePorts: readonly number[] | null): Promise<boolean> {
+  /** Resolves to the process of the test, or of the library's caller, that has a connection from this port and runs as this user. */
+  async callerAt(localPort: number, remotePort: number | null): Promise<number | null> {
     const { own, related } = await this.#family();
     const connections = (await system.connectionsAndAttempts([...own, ...related])) ?? [];
     const isThisUser = (pid: number): boolean =>
       tryOr(() => statSync(`/proc/${pid}`).uid, process.geteuid?.()) === process.geteuid?.();
-    return connections.some(
-      (one) => one.localPort === localPort && (remotePorts?.includes(one.remotePort) ?? true) && isThisUser(one.pid),
+    const found = connections.filter(
+      (one) => one.localPort === localPort && (remotePort ?? one.remotePort) === one.remotePort,
     );
+    return found.find(({ pid }) => isThisUser(pid))?.pid ?? null;
   }
 
   async #family(): Promise<{

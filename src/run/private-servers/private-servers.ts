@@ -158,7 +158,7 @@ export class PrivateServers {
     this.#leadings = {
       test: await leadingOf(isTapped, false),
       step: await leadingOf(isTapped, true),
-      library: await leadingOf(false, false),
+      library: plan.options.callerPid === undefined ? noLeading : await leadingOf(false, false),
     };
     if (!this.#tap.processes || (!isTapped && this.guardsCommands))
       this.#preloads ??= await Preloads.open(this.#standIns, (caller, target) => this.#judgePreloaded(caller, target));
@@ -178,7 +178,7 @@ export class PrivateServers {
     const implicit = [...own].flatMap(([name, { isUsed }]) =>
       (isUsed || !isListed) && !declared.some((service) => service.name === name) ? implicitService(name, []) : [],
     );
-    const { moves } = this.#leadings.library;
+    const { moves } = this.#leadings.step;
     return [...declared, ...implicit].map((service) => {
       const substitute = own.get(service.name);
       const closed = service.addresses.map((address) => movedAddress(address, this.#replacements?.closed ?? []));

@@ -137,6 +137,7 @@ export class Replacements {
     const socketMoves: SocketMove[] = [];
     for (const { server, substitute } of replaced) {
       if (server.address !== null) moves.push({ from: server.address, to: await addressOf(substitute) });
+      substitute.replacesSocket ||= server.sockets.length > 0;
       // A path that has a port is replaced as an address.
       for (const from of server.sockets.filter((path) => substitute.kind?.portOfSocket(path) == null))
         socketMoves.push({ from, to: await this.substitutes.pathFor(substitute, caller) });
@@ -151,6 +152,7 @@ export class Replacements {
       const from = (own.find(isDefault) ?? (isOnlyOne ? own[0] : undefined))?.server.address;
       const address = moves.find((move) => move.from === from)?.to;
       if (kind.defaults === undefined || address === undefined || runsOwnServer(kind, plan)) return [];
+      for (const { server, substitute } of own) substitute.replacesSocket ||= server.address === from;
       return { clients: kind.defaults, address, isGuarded: isGuarded && !isTapped && !this.#unguarded.includes(kind) };
     });
     return { moves, socketMoves, defaults };

@@ -25,6 +25,8 @@ export interface Substitute {
   kind: ServerKind | undefined;
   /** Whether a client has sent a request to its private server. */
   isUsed: boolean;
+  /** Whether variables lead clients to its port that would have called a unix socket. */
+  replacesSocket: boolean;
 }
 
 export interface SubstituteContext {
@@ -90,7 +92,7 @@ export class Substitutes {
       const address = await this.addressFor(substitute, caller);
       return this.#context.standIns.listenOnPath((socket) =>
         address === substitute.address
-          ? void this.#serve(substitute, socket, async () => true)
+          ? void this.#serve(substitute, socket, async () => process.pid)
           : splice(socket, connectTo(address)),
       );
     };
@@ -126,38 +128,46 @@ export class Substitutes {
 
   async #listen(server: OutsideServer): Promise<Substitute> {
     const address = await this.#context.standIns.listenOnPort(
-      (socket) => void this.#serve(substitute, socket, () => this.#isKnown(socket, address)),
+      (socket) => void this.#serve(substitute, socket, () => this.#callerOf(socket, address)),
     );
-    const substitute: Substitute = { server, address, kind: undefined, isUsed: false };
+    const substitute: Substitute = { server, address, kind: undefined, isUsed: false, replacesSocket: false };
     this.all.push(substitute);
     return substitute;
   }
 
   /** The relay is part of this process, so a connection that it has passed on is judged by its origin. */
-  async #isKnown({ remotePort = 0 }: Socket, standIn: Address): Promise<boolean> {
+  async #callerOf({ remotePort = 0 }: Socket, standIn: Address): Promise<number | null> {
     const relay = this.#context.relay();
     const origin = relay === null ? remotePort : await relay.originOf(remotePort);
-    return (
-      origin !== null && this.#context.listeners.isKnownCaller(origin, origin === remotePort ? [standIn.port] : null)
-    );
+    return origin === null
+      ? null
+      : this.#context.listeners.callerAt(origin, origin === remotePort ? standIn.port : null);
   }
 
-  /** Never rejects. */
-  async #serve(substitute: Substitute, socket: Socket, isKnown: () => Promise<boolean>): Promise<void> {
+  /** Resolves when a client uses the server. The check whether a service is up sends nothing, and does not pass the relay. */
+  async #untilUsed(substitute: Substitute, socket: Socket): Promise<void> {
+    const { remotePort = 0 } = socket;
+    const origin = substitute.isUsed ? remotePort : await this.#context.relay()?.originOf(remotePort);
+    if ((origin ?? remotePort) === remotePort) socket.unshift(await readBytes(socket));
+    if (substitute.isUsed) return;
+    substitute.isUsed = true;
+    void this.#context.publishServices();
+  }
+
+  /** `findCaller` resolves to a known process, which is this one for a call to a unix socket. Never rejects. */
+  async #serve(substitute: Substitute, socket: Socket, findCaller: () => Promise<number | null>): Promise<void> {
     const { server } = substitute;
     try {
       const kind = substitute.kind ?? (await this.#context.judge(substitute));
       if (kind === null) return void socket.destroy();
       if (kind === 'direct') return splice(socket, connectTo(server.address ?? { path: server.sockets[0] ?? '' }));
       substitute.kind = kind;
-      // The check whether a service is up sends nothing.
-      socket.unshift(await readBytes(socket));
-      if (!substitute.isUsed) {
-        substitute.isUsed = true;
-        void this.#context.publishServices();
-      }
+      await this.#untilUsed(substitute, socket);
+      const isKnown = async (): Promise<boolean> => (await findCaller()) !== null;
+      const isKnownAtSocket = async (): Promise<boolean> =>
+        substitute.replacesSocket ? isKnown() : (await findCaller()) === process.pid;
       const privateServer = this.privateServerOf(substitute, kind);
-      if (privateServer.ok) return await privateServer.value.serve({ socket, isKnown });
+      if (privateServer.ok) return await privateServer.value.serve({ socket, isKnown, isKnownAtSocket });
       this.#context.report(noPrivateServer([{ server, reason: privateServer.error }]));
       socket.destroy();
     } catch {

@@ -93,6 +93,15 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
     expect(namesWith(all, 'development').filter((name) => name !== 'jdbc-default')).toEqual([]);
   });
 
+  it('under the tap, a client gets in over TCP only as it does on development', async () => {
+    const { cwd } = runs.open({
+      files: { Procfile: 'web: sleep 600', 'ask.sh': 'psql -XAtw -h 127.0.0.1 shop -c "select 42"' },
+    });
+    expect(await inLab(cwd, '../bin/clusterctl test -- sh ask.sh 2>&1 | head -1')).toBe(
+      await inLab(cwd, 'sh ask.sh 2>&1 | head -1'),
+    );
+  });
+
   it('a bypass is noticed', async () => {
     const names = ['pdo-default', 'ioredis-default'];
     expect(namesWith(await outcomes({ CLUSTERCTL_SHARE_DATA: '1' }, names), 'development')).toEqual(names);

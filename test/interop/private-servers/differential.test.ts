@@ -25,6 +25,7 @@ track_commit_timestamp = on
 wal_level = minimal
 max_wal_senders = 0
 app.region = 'north'
+shared_preload_libraries = 'pg_stat_statements'
 archive_command = 'touch archived'`;
 
 const seed = `create role app login createdb password 'pw'; create role tenant login password 'pw'; create database shop owner app;
@@ -32,7 +33,7 @@ alter role all set work_mem = '5MB'; alter role app set datestyle = 'German'; al
 \\connect template1
 create extension pg_trgm;
 \\connect shop
-create extension unaccent; create extension earthdistance cascade; grant all on schema public to app;
+create extension pg_stat_statements; create extension unaccent; create extension earthdistance cascade; grant all on schema public to app;
 set role app; create extension citext;
 create function plain(text) returns text language sql immutable as 'select unaccent($1)';
 create table shops as select 'Café'::text as name, 12.5::money as price, 1.0::float as latitude, 2.0::float as longitude;
@@ -47,6 +48,7 @@ const queries = `select name, setting from pg_settings where context in ('user',
 select current_setting('app.region'), interval '1 day', '\\x00'::bytea, date '2020-01-02';
 select plain(name), price from shops;
 select pg_sleep(60);
+select count(*) >= 0 from pg_stat_statements;
 begin; drop extension citext; rollback;
 create database fresh;
 \\connect fresh
@@ -57,7 +59,7 @@ show timezone;
 drop database fresh;`;
 
 /** These concern only the log or the machine of a server. */
-const ownSettings = /^(?:log_\w+|lc_messages|max_stack_depth)\|.*\n/gm;
+const ownSettings = /^(?:log_\w+|max_stack_depth)\|.*\n/gm;
 
 /** Starts PostgreSQL as another user than ours, with a password over TCP. */
 async function startPostgres(programs: string) {

@@ -21,7 +21,9 @@ describe.skipIf(!hasDevelopmentServers)('private servers', () => {
   beforeAll(async () => {
     development = await startDevelopment(1, hba);
     url = `postgres://app:pw@localhost:${development.postgresPort}`;
-    await development.sql("create role trusted login superuser; create role banned login password 'pw'");
+    await development.sql(
+      "create role trusted login superuser; create role banned login password 'pw'; create role reused login password 'pw'",
+    );
   });
   afterAll(() => development[Symbol.asyncDispose]());
 
@@ -95,6 +97,13 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     expect(await development.checksum()).toBe(before);
   });
 
+  it("pass on development's own refusal of a database, and the test goes on", async () => {
+    await development.sql('create database locked; revoke connect on database locked from public');
+    expect(await test({}, `psql -X ${url}/locked -c select || true`)).toMatch(
+      /permission denied for database "locked".*exit 0$/s,
+    );
+  });
+
   it('refuse a late copy as they refuse an early one', async () => {
     await development.sql('create database linked owner app');
     await development.sql('create extension dblink', 'linked');
@@ -107,9 +116,10 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     const command = `try() { if psql -Xw "$1" -c select >/dev/null 2>&1; then printf 'yes '; else printf 'no '; fi; }
       psql -Xq -U trusted shop -c "create role made login password 'own'"
       try postgres://made:own@/shop; try postgres://made:other@/shop; try postgres://app:own@/shop
+      psql -Xq -U trusted shop -c "drop role reused; create role reused login password 'pw'"; try postgres://reused:pw@/shop
       psql -XAt -U trusted shop -c "select rolpassword from pg_authid where rolname = 'app'"`;
     const output = await test({ '.env': development.dotenv }, command);
-    expect(output).toContain('yes no no SCRAM');
+    expect(output).toContain('yes no no yes SCRAM');
     expect(output).not.toContain(await development.sql("select rolpassword from pg_authid where rolname = 'app'"));
   });
 

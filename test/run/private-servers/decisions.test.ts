@@ -70,7 +70,7 @@ async function provide(project: Project) {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), filled(text));
   const variables = Object.fromEntries(Object.entries(project.env ?? {}).map(([name, value]) => [name, filled(value)]));
   const options = {
-    ...headlessOptions({ procfile: join(folder, 'Procfile'), stateDir: '', variables }),
+    ...headlessOptions({ procfile: join(folder, 'Procfile'), stateDir: '', variables, callerPid: process.pid }),
     ...(typed !== undefined && { envFiles: [[join(folder, 'typed')]], hasTypedEnvFiles: true }),
     ...project.options,
   };

@@ -26,8 +26,6 @@ export class Admissions {
   /** `askPassword` is called only if development asks for one. */
   async judge({ user, database }: Startup, client: Client, askPassword: () => Promise<string>): Promise<Admission> {
     const { development, logins } = this.#server;
-    let known: Promise<boolean> | null = null;
-    const isKnown = (): Promise<boolean> => (known ??= client.isKnown());
     const asking: (string | undefined)[] = [];
     let error: ServerError | null = null;
     /** Tries the ways in turn. `isOurs`: the password is not the client's. */
@@ -41,7 +39,7 @@ export class Admissions {
         const result = await this.#resultOf(login);
         if (result.type === 'needs-password') asking.push(socket);
         else if (result.type === 'rejected' || result.type === 'unreachable') error ??= result.error;
-        else if ((socket === undefined && !isOurs && (password !== '' || isOfThisUser(result))) || (await isKnown()))
+        else if (await mayEnter(client, login, result, isOurs))
           return { type: 'admitted', login, error: result.type === 'session' ? null : result.error };
       }
       return null;
@@ -76,6 +74,17 @@ export class Admissions {
     if (result.type === 'unreachable') this.#results.delete(key);
     return result;
   }
+}
+
+/** Whether development would have given this client the login that it has given us. `isOurs`: the password is not the client's. */
+async function mayEnter(
+  client: Client,
+  { socket, password }: Login,
+  result: LoginResult,
+  isOurs: boolean,
+): Promise<boolean> {
+  if (socket !== undefined) return client.isKnownAtSocket();
+  return (!isOurs && (password !== '' || isOfThisUser(result))) || client.isKnown();
 }
 
 /**

@@ -110,7 +110,7 @@ function rolesScript(
     ...dumped.split('\n').filter((line) => !ofFounder.includes(line)),
     `alter role ${escapeIdentifier(user)} login;`,
     `select pg_catalog.format('alter role %I password %L', rolname, ${escapeLiteral(password)}) from pg_catalog.pg_roles where rolcanlogin \\gexec`,
-    ...(language === undefined || /^(?:C|POSIX|en_)/.test(language)
+    ...(language === undefined || language === ownSettings.lc_messages
       ? []
       : [`alter role all set lc_messages = ${escapeLiteral(language)};`]),
   ];

@@ -14,6 +14,7 @@ const sharedSettings = ['lc_monetary=C'];
 /** PGOPTIONS for the load, which the copied settings must not cancel. */
 export const loadOptions = [
   ...sharedSettings,
+  'lc_messages=C',
   ...['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'default_transaction_read_only'].map(
     (name) => `${name}=0`,
   ),

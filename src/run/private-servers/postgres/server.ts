@@ -11,7 +11,7 @@ import type { Client, FrontendServer, RunningServer } from '../kind.ts';
 import { connectTo, readBytes, splice } from '../sockets.ts';
 import { type Admission, Admissions } from './admission.ts';
 import { LateCopies } from './late-copies.ts';
-import { missingDatabase, offersTls } from './login.ts';
+import { offersTls } from './login.ts';
 import {
   authenticationCodes,
   type DatabaseStatement,
@@ -31,6 +31,7 @@ export { dump } from './dump.ts';
 const messageBytesMax = 10_000;
 const certificateValidityMs = 365 * 24 * 60 * 60_000;
 const tlsHandshake = 0x16;
+const missingRole = '28000';
 
 export function frontendOf(server: FrontendServer): (client: Client) => Promise<void> {
   const frontend = new Frontend(server);
@@ -115,13 +116,13 @@ class Frontend {
       return running !== null && own?.isAccepted ? this.#withDatabase(running, database) : err(admission.error);
     }
     const { login, error } = admission;
+    // Only the copy can know better: the test may have created the role, or the database.
+    if (error !== null && !isSettled && (running === null || error.code !== missingRole)) return err(error);
     this.#server.observe({ ...login, database: error === null && !isSettled ? database : '' });
     const started = await this.#server.start();
     if (!started.ok) return err(refusal(started.error));
     if (started.value === null) return err(error ?? refusal('development has not accepted the login again'));
-    return error?.code === missingDatabase && !isSettled
-      ? ok(started.value)
-      : this.#withDatabase(started.value, database);
+    return this.#withDatabase(started.value, database);
   }
 
   async #withDatabase(running: RunningServer, database: string): Promise<Result<RunningServer, ServerError>> {
@@ -138,19 +139,24 @@ class Frontend {
   async #connect(running: RunningServer, startup: Startup, admission: Admission): Promise<Duplex> {
     const own = running.dump.admin?.password ?? '';
     const password = admission.type === 'admitted' ? own : (admission.password ?? '');
-    const first = await authenticate(running, startup, password);
-    if (first.isAccepted || admission.type !== 'admitted' || admission.login.password !== '') return first.server;
-    // Development needs no password of this role, which the test has created or changed. If it does not exist, the error stays.
-    first.server.destroy();
-    await this.#copiesOf(running).run(async (sink) => {
-      sink.write(`alter role ${escapeIdentifier(startup.user)} password ${escapeLiteral(own)};\n`);
-      return ok(undefined);
-    });
-    const second = await authenticate(running, startup, own);
-    if (second.isAccepted || admission.error === null) return second.server;
-    await readMessage(second.server);
-    second.server.unshift(fatalError(admission.error));
-    return second.server;
+    let attempt = await authenticate(running, startup, password);
+    if (attempt.isAccepted || admission.type !== 'admitted') return attempt.server;
+    // The test has created or changed this role.
+    attempt.server.destroy();
+    const presented = admission.login.password;
+    if (presented === '') {
+      // Development needs no password of it. If it does not exist, this fails too.
+      await this.#copiesOf(running).run(async (sink) => {
+        sink.write(`alter role ${escapeIdentifier(startup.user)} password ${escapeLiteral(own)};\n`);
+        return ok(undefined);
+      });
+    }
+    attempt = await authenticate(running, startup, presented || own);
+    if (attempt.isAccepted || admission.error === null) return attempt.server;
+    // Development's error has the real reason.
+    await readMessage(attempt.server);
+    attempt.server.unshift(fatalError(admission.error));
+    return attempt.server;
   }
 }
 

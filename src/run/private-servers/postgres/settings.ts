@@ -8,13 +8,15 @@ import { ok, type Result } from '../../../base/result.ts';
 import { tryOr } from '../../../base/try-or.ts';
 import { commandOf } from '../place.ts';
 import type { PostgresAccess } from './access.ts';
-import { query, textArray } from './query.ts';
+import { loginRemedy, query, textArray } from './query.ts';
 
 export interface ServerSettings {
   readonly values: Readonly<Record<string, string>>;
   /** What the login cannot read, and could change a verdict. */
   readonly unread: readonly string[];
 }
+
+type Setting = readonly [name: string, value: string];
 
 /** No session can set these, but applications depend on them, or they on each other. */
 const startSettings = [
@@ -42,6 +44,7 @@ const settingsSchema = z.object({
   isSuperuser: z.boolean(),
   rows: z.array(z.object({ name: z.string(), setting: z.string(), source: z.string(), isCopied: z.boolean() })),
 });
+const fileSettingsQuery = `select coalesce(json_agg(lower(name)), '[]') from pg_file_settings where name is not null`;
 const settingsQuery = `select json_build_object('isSuperuser', current_setting('is_superuser') = 'on', 'rows', (
   select json_agg(json_build_object('name', name, 'setting', coalesce(setting, ''),
     'source', source, 'isCopied', context in ('user', 'superuser') or name = any (${textArray(startSettings)}))) from pg_settings))`;
@@ -63,57 +66,58 @@ export async function readSettings({
     .filter(({ source }) => serverSources.includes(source))
     .map(({ name, setting }) => [name, setting] as const);
 
-  // No view lists the custom settings, such as app.region, but each can be asked for by its name.
-  const ofFiles = pid === null ? null : namesInFiles(pid);
-  const ofView = isSuperuser
-    ? await query(
-        reader,
-        database,
-        "select coalesce(json_agg(name), '[]') from pg_file_settings where name is not null",
-        z.array(z.string()),
-      )
-    : null;
-  const names = [
-    ...new Set([...(ofFiles ?? []), ...(ofView?.ok ? ofView.value : [])].map((name) => name.toLowerCase())),
-  ];
+  const ofFiles = pid === null ? null : settingsInFiles(pid);
   const known = new Set(rows.map(({ name }) => name.toLowerCase()));
-  const custom = names.filter((name) => name.includes('.') && !known.has(name) && !omitted.test(name));
+  // The login may not see a setting, or may see only the value of its role or its database.
+  const hidden = [
+    ...startSettings.filter((name) => !known.has(name)),
+    ...copied.flatMap(({ name, source }) => (overridingSources.includes(source) ? name.toLowerCase() : [])),
+  ].flatMap((name) => (ofFiles?.has(name) ? [[name, ofFiles.get(name) ?? ''] as const] : []));
+
+  // No view lists the custom settings, such as app.region, but each can be asked for by its name.
+  const ofView = isSuperuser ? await query(reader, database, fileSettingsQuery, z.array(z.string())) : null;
+  const names = new Set([...(ofFiles?.keys() ?? []), ...(ofView?.ok ? ofView.value : [])]);
+  const custom = [...names].filter((name) => name.includes('.') && !known.has(name) && !omitted.test(name));
   const customQuery = `select json_strip_nulls(json_object_agg(name, current_setting(name, true))) from unnest(${textArray(custom)}) name`;
   const customValues =
     custom.length === 0 ? ok({}) : await query(reader, database, customQuery, z.record(z.string(), z.string()));
 
-  const hidden = [
-    ...names.filter((name) => startSettings.includes(name) && !known.has(name) && name !== 'reserved_connections'),
-    ...copied.flatMap(({ name, source }) =>
-      overridingSources.includes(source) && names.includes(name.toLowerCase()) ? name : [],
-    ),
+  const missing = [
     ...(customValues.ok ? [] : custom),
     ...(ofFiles === null && !isSuperuser ? ['shared_preload_libraries', 'custom settings'] : []),
   ];
-  const unread =
-    hidden.length === 0 ? [] : [plainText(`${reader.user} cannot read the server's ${listed(hidden, 'and')}`)];
-  return ok({ values: { ...Object.fromEntries(values), ...(customValues.ok && customValues.value) }, unread });
+  const unread = `${plainText(`${reader.user} cannot read the server's ${listed(missing, 'and')}`)}: ${loginRemedy('is a superuser')}`;
+  return ok({
+    values: { ...Object.fromEntries([...values, ...hidden]), ...(customValues.ok && customValues.value) },
+    unread: missing.length === 0 ? [] : [unread],
+  });
 }
 
-/** Returns the names of the settings in the server's command line and files. Null if its main file cannot be read. */
-function namesInFiles(pid: number): readonly string[] | null {
+/** Returns the settings in the server's files and command line, by their names in lower case. Null if its main file cannot be read. */
+function settingsInFiles(pid: number): ReadonlyMap<string, string> | null {
   const command = commandOf(pid);
   const [, given = ''] = / -D ?(.+?)(?= -|$)/.exec(command) ?? [];
   const folder = tryOr(() => readlinkSync(`/proc/${pid}/cwd`), given);
   const [, file = 'postgresql.conf'] = /config[_-]file=(.+?)(?= -|$)/.exec(command) ?? [];
-  const main = namesInFile(resolve('/', folder, file), 0);
-  const ofCommand = [...command.matchAll(/ (?:-c ?|--)([\w.]+)=/g)].map(([, name = '']) => name);
-  return main && [...main, ...(namesInFile(resolve('/', folder, 'postgresql.auto.conf'), 0) ?? []), ...ofCommand];
+  const main = settingsInFile(resolve('/', folder, file), 0);
+  const altered = settingsInFile(resolve('/', folder, 'postgresql.auto.conf'), 0) ?? [];
+  const ofCommand = [...command.matchAll(/ (?:-c ?|--)([\w.]+)=(\S*)/g)].map(
+    ([, name = '', value = '']): Setting => [name, value],
+  );
+  return main && new Map([...main, ...altered, ...ofCommand].map(([name, value]) => [name.toLowerCase(), value]));
 }
 
-function namesInFile(path: string, depth: number): readonly string[] | null {
+function settingsInFile(path: string, depth: number): readonly Setting[] | null {
   const text = depth > includeDepthMax ? null : tryOr(() => readFileSync(path, 'utf8'), null);
   if (text === null) return null;
-  return [...text.matchAll(/^[ \t]*([\w.]+)[ \t=]+(?:'([^']*)'|(\S+))/gm)].flatMap(([, name = '', quoted, bare]) => {
-    if (!/^include(?:_dir|_if_exists)?$/.test(name)) return name;
-    const included = resolve(dirname(path), quoted ?? bare ?? '');
-    const files =
-      name === 'include_dir' ? tryOr(() => readdirSync(included), []).filter((one) => one.endsWith('.conf')) : [''];
-    return files.flatMap((one) => namesInFile(resolve(included, one), depth + 1) ?? []);
-  });
+  return [...text.matchAll(/^[ \t]*([\w.]+)[ \t=]+(?:'((?:''|[^'\n])*)'|([^\s#]+))/gm)].flatMap(
+    ([, name = '', quoted, bare = '']): readonly Setting[] => {
+      const value = quoted?.replaceAll("''", "'") ?? bare;
+      if (!/^include(?:_dir|_if_exists)?$/.test(name)) return [[name, value]];
+      const included = resolve(dirname(path), value);
+      const files =
+        name === 'include_dir' ? tryOr(() => readdirSync(included), []).filter((one) => one.endsWith('.conf')) : [''];
+      return files.toSorted().flatMap((one) => settingsInFile(resolve(included, one), depth + 1) ?? []);
+    },
+  );
 }
