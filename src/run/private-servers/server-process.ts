@@ -35,7 +35,9 @@ export interface ServerTemplate {
 
 export interface ServerProcess {
   readonly address: Address;
-  /** Starts one of the server's programs. It reaches the server at the same address. */
+  /** Its private working folder, as its programs see it. */
+  readonly folder: string;
+  /** Starts one of the server's programs. */
   spawn(args: readonly string[], variables: Readonly<Record<string, string>>): Child;
   /** Resolves when the server and its data are gone. */
   stop(): Promise<void>;
@@ -80,6 +82,7 @@ export async function startServer(template: ServerTemplate, port: number): Promi
   const { place, input, unpack, command, readyText, stopSignal } = template;
   const script = `finish() { kill $watcher; kill -${stopSignal} $server; wait $server; } 2>/dev/null${inPrivateFolder}
 host=$1 port=${port}
+echo "folder: $folder"
 head -c ${typeof input === 'string' ? Buffer.byteLength(input) : input.bytes} | ${unpack} || exit
 exec 3<&0
 ${command} 2>&1 3<&- 4<&- & server=$!
@@ -95,12 +98,13 @@ wait $server`;
       resolve();
     });
   });
-  let isReady = false;
+  let [isReady, folder] = [false, ''];
   const ready = new Promise<void>((resolve) => {
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk: Buffer) => {
         if (isReady) return;
         log = log.slice(-logLengthMax) + chunk.toString();
+        folder ||= /^folder: (.*)\n/m.exec(log)?.[1] ?? '';
         isReady = log.toLowerCase().includes(readyText);
         if (isReady) resolve();
       });
@@ -115,7 +119,7 @@ wait $server`;
   await sent;
   const spawn: ServerProcess['spawn'] = (args, variables) =>
     place.type === 'image' ? spawnInContainer(container, args, variables) : spawnInstalled(place, args, variables);
-  return isReady ? ok({ address: { host: '127.0.0.1', port }, spawn, stop }) : err(firstError(log));
+  return isReady ? ok({ address: { host: '127.0.0.1', port }, folder, spawn, stop }) : err(firstError(log));
 }
 
 /** Reads at explicit positions, because the trials of a search share the descriptor. A read stream would close it on an error. */

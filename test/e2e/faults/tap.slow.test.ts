@@ -126,7 +126,7 @@ describe.skipIf(whyNoTap !== null)(`--links${whyNoTap ?? ''}`, () => {
 
   it('refuses a choice that it does not know', async () => {
     expect((await clusterctl(start, { CLUSTERCTL_TAP: 'no' })).all).toContain(
-      'CLUSTERCTL_TAP must be auto, on or off, not no',
+      'CLUSTERCTL_TAP must be auto, on, processes or off, not no',
     );
   });
 

@@ -86,7 +86,7 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     }
     const before = await development.checksum();
     const command = `ask() { psql -XAt "$1" -c 'table marks' 2>&1 | head -1; }
-      export PGUSER=trusted
+      export PGUSER=trusted; psql -Xq shop -c "alter role boss password 'other'"
       ask late; dropdb dropped; ask dropped; createdb created; ask created; createdb -T pattern clone; ask clone`;
     const lines = (await test({ '.env': development.dotenv }, command)).split('\n');
     expect(lines).toEqual(

@@ -73,7 +73,7 @@ export async function dump(
     return sendDatabases(sources, bytes, sink, onProgress);
   });
   if (!input.ok) return input;
-  const command = `postgres -D data -h $host -p $port -k ''`;
+  const command = 'postgres -D data -h $host -p $port -k "$folder"';
   return ok({
     template: {
       place,
@@ -145,7 +145,7 @@ async function archiveOf(
   return err(problem);
 }
 
-/** Returns a script that reads SQL, and prints the archive. Only the loader's socket, in its private folder, needs no password. */
+/** Returns a script that reads SQL, and prints the archive. Only a socket in a private folder needs no password. */
 function loaderScript({ founder, template }: ServerFacts, settings: Readonly<Record<string, string>>): string {
   const lines = Object.entries({ ...settings, ...ownSettings }).map(
     ([name, value]) => `${name} = '${value.replace(/['\\]/g, '$&$&').replaceAll('\n', '\\n')}'`,
@@ -170,6 +170,6 @@ pg_ctl -s -w -D data -l log -o "-h '' -p 5432 -k '$folder' -c wal_level=minimal 
   { head -c 4000 log >&2; exit 1; }
 PGOPTIONS=${shellWord(loadOptions)} ${psql.join(' ')} -h "$folder" -p 5432 ${shellWord(`--username=${founder}`)} template1 >/dev/null
 pg_ctl -s -w -m fast -D data stop >&2
-echo 'host all all all password' >data/pg_hba.conf
+printf '%s\\n' 'local all all trust' 'host all all all password' >data/pg_hba.conf
 tar cf - data`;
 }

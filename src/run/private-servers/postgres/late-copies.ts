@@ -61,15 +61,14 @@ export class LateCopies {
     );
   }
 
-  /** Runs the SQL that `send` writes as the superuser of the copy. The error is a reason with its remedy. */
+  /** Runs the SQL that `send` writes as the superuser of the copy, whose password the test may have changed. The error is a reason with its remedy. */
   async run(send: (sink: Writable) => Promise<Result<void, string>>): Promise<Result<void, string>> {
-    const { address, dump } = this.#running;
+    const { address, folder, dump } = this.#running;
     const loader = this.#running.spawn(psql, {
-      PGHOST: address.host,
+      PGHOST: folder,
       PGPORT: String(address.port),
       PGDATABASE: 'template1',
       PGUSER: dump.admin?.user ?? '',
-      PGPASSWORD: dump.admin?.password ?? '',
       PGOPTIONS: loadOptions,
     });
     const loaded = finished(loader);
