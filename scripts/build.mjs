@@ -226,6 +226,7 @@ for (const folder of ['proxy/tap', 'disk'].map((name) => join(root, 'src', 'faul
   for (const source of sources) await copyFile(join(folder, source), join(dist, source));
 }
 await cp(join(root, privateServers, 'preload'), join(dist, 'preload'), { recursive: true });
+await cp(join(root, 'src/run/frameworks/hooks'), join(dist, 'hooks'), { recursive: true });
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 await writeLaunchers(dist, programs);
 // Each program writes down what V8 compiles while the program does its usual work. For member and host, the usual work is a cluster of three, from its start to

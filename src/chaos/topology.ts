@@ -13,6 +13,8 @@ export interface Topology {
   readonly etcdUses?: readonly EtcdUse[];
   /** The members of declared clusters that have a UDP socket. Only a scenario without faults has this field. */
   readonly udpUsers?: readonly string[];
+  /** The processes that keep no connection between requests, unlike their server in production. */
+  readonly developmentServers?: readonly string[];
 }
 
 /** A topology as the result of a scenario has it. `processes` is a summary for other programs. */
@@ -24,6 +26,8 @@ export interface ReportedTopology extends Topology {
   readonly openFiles?: readonly OpenFile[];
   /** Present if no step is a fault, and a container holds data that outlives the run. */
   readonly containerData?: readonly ContainerData[];
+  /** The files and folders of which the run had copies. Only a run without faults has this field. */
+  readonly copiedPaths?: readonly string[];
   /** The processes with `shareData`. Only a run without faults has this field. */
   readonly sharingData?: readonly string[];
   readonly processes: readonly {

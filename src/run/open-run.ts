@@ -55,7 +55,8 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
       ownEnvFiles(processSettings(spec, plan.config, plan.options).all, plan.options),
     );
     reportAll([...unusedLineWarnings(plan.fileVariables, ownFiles), ...warningsOf(prepared.value), ...taken], report);
-    if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
+    if (taken.length > 0 || !(await portsAreFree(prepared.value, plan.options.isIsolated, report)))
+      return err('failed');
     if (guard.reason !== null) return failed(guard.reason);
     run = new Run(plan, prepared.value, resources.value, host, guard);
     return ok(run);
@@ -65,12 +66,15 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
 }
 
 /** Reports port conflicts, and returns false if a conflict is fatal. Generated clusters have been checked already. */
-async function portsAreFree(prepared: readonly Prepared[], report: Report): Promise<boolean> {
+async function portsAreFree(prepared: readonly Prepared[], isTest: boolean, report: Report): Promise<boolean> {
   const others = prepared.filter(
     ({ spec, process }) => process.isManual !== true && (spec.cluster === null || process.port !== null),
   );
   if (others.length === 0) return true;
-  const { refused, warnings } = await portConflicts(others.map(({ process }) => process));
+  const { refused, warnings } = await portConflicts(
+    others.map(({ process }) => process),
+    isTest,
+  );
   for (const text of warnings) report(qualifier('port-in-use', text));
   for (const [name, reasons] of refused) for (const reason of reasons) report(`${name}: ${reason}`);
   return refused.size === 0;

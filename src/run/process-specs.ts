@@ -29,6 +29,8 @@ import type { ServiceMonitor } from '../supervisor/services/monitor.ts';
 import { applicationProcess } from './application.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
 import type { Etcds } from './etcds.ts';
+import type { MovedPorts } from './frameworks/moved-ports.ts';
+import type { PrivateFiles } from './frameworks/private-files.ts';
 import { asObject } from './in-process.ts';
 import { plannedParticipant } from './inventory.ts';
 import { isolatedData } from './isolated.ts';
@@ -81,6 +83,8 @@ export interface RunResources {
   readonly remote: RemoteCluster | null;
   readonly services: ServiceMonitor;
   readonly privateServers: PrivateServers;
+  readonly privateFiles: PrivateFiles;
+  readonly movedPorts: MovedPorts;
   readonly sharing: SharingCheck;
   /** The ports that this process may have claimed for the run. */
   readonly ports: Set<number>;
@@ -93,9 +97,10 @@ export async function prepare(
   resources: RunResources,
 ): Promise<Result<readonly Prepared[], string>> {
   const { options, planned } = plan;
-  const specs = keepPorts(before, planned.specs);
+  const { stateFolder, privateServers, movedPorts } = resources;
+  const specs = await movedPorts.move(keepPorts(before, planned.specs), plan);
   const starting = specs.filter((spec) => !before.some((running) => running.name === spec.name));
-  const { stateFolder, privateServers } = resources;
+  privateServers.entryMoves = movedPorts.moves;
   const provided = await privateServers.provide(plan);
   if (!provided.ok) return provided;
   const services = privateServers.services(true);
@@ -178,7 +183,7 @@ export async function prepare(
     });
   };
   await publishServices(resources);
-  return admitted(await Promise.all(prepared.map(withOwnCluster)), starting, plan, resources.sharing);
+  return admitted(await Promise.all(prepared.map(withOwnCluster)), starting, plan, resources);
 }
 
 /** Tells the monitor and the relay the current services. The relay must also know the private servers that nobody has used yet. */
@@ -196,12 +201,19 @@ export function commandLauncherOf({ tap, privateServers }: RunResources): readon
 
 /** Resolves to the processes with the variables of a test, or to everything that the test must not share. */
 async function admitted(
-  prepared: readonly Prepared[],
+  planned: readonly Prepared[],
   starting: readonly Spec[],
   plan: RunPlan,
-  sharing: SharingCheck,
+  { sharing, privateFiles, movedPorts }: RunResources,
 ): Promise<Result<readonly Prepared[], string>> {
+  await privateFiles.provide(planned.map(({ process }) => process));
+  const prepared = planned.map((one) => ({ ...one, process: movedPorts.lead(privateFiles.lead(one.process)) }));
   const all = prepared.map(({ process }) => process);
+  await movedPorts.reportUnmoved(
+    all.filter((_, at) => starting.some((spec) => spec === prepared[at]?.spec)),
+    plan,
+    sharing.copies,
+  );
   const accepted: Prepared[] = [];
   const refusals: string[] = [];
   await sharing.survey(all);

@@ -13,6 +13,8 @@ import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
 import { ServiceMonitor } from '../supervisor/services/monitor.ts';
 import { Etcds } from './etcds.ts';
+import { MovedPorts } from './frameworks/moved-ports.ts';
+import { PrivateFiles } from './frameworks/private-files.ts';
 import { plannedParticipants } from './inventory.ts';
 import { loopbackProxyWarning } from './loopback-proxy.ts';
 import type { OpenRelay } from './open-relay.ts';
@@ -75,6 +77,8 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
   const ports = new Set<number>();
   const services = new ServiceMonitor();
   const sharing = new SharingCheck(options, admin?.path ?? null, services, report);
+  const privateFiles = new PrivateFiles(options, report);
+  const movedPorts = new MovedPorts(report);
   return ok({
     stateFolder: new StateFolder(options, report),
     sharing,
@@ -90,10 +94,12 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     ports,
     services,
     privateServers,
+    privateFiles,
+    movedPorts,
     close: async () => {
       sharing.close();
       services.close();
-      await privateServers.close();
+      await Promise.all([privateServers.close(), privateFiles.close(), movedPorts.close()]);
       await remote.value?.close();
       await within(proxy.close(), closeTimeoutMs);
       links.value?.close();

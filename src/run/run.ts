@@ -212,6 +212,7 @@ export class Run {
       publishServices: () => publishing.run(() => publishServices(resources)),
       ownFolder: (folder) => this.supervisor.ownFolders([folder]),
     });
+    resources.privateFiles.attach((folder) => this.supervisor.ownFolders([folder]));
     if (resources.privateServers.needsWatch)
       this.listen((name, block) => resources.privateServers.readOutput(name, block), this.ending);
     resources.services.onChanged = () => this.#servicesChanged();
@@ -502,15 +503,25 @@ export class Run {
   /** Returns `env`, changed so that etcdctl, clusterctl and the clients of private servers reach this run, which is a test. */
   commandEnvironment(env: EnvironmentVariables, role: 'test' | 'step' = 'step'): EnvironmentVariables {
     const specs = this.supervisor.processes.map(({ spec }) => spec);
-    const { sharing, privateServers } = this.#resources;
-    return commandEnv({ ...env, ...privateServers.variablesFor(env, role) }, specs, this.#plan, sharing);
+    const { sharing, privateServers, privateFiles } = this.#resources;
+    const led = { ...env, ...privateServers.variablesFor(env, role) };
+    return commandEnv({ ...led, ...privateFiles.variablesFor(led) }, specs, this.#plan, sharing);
   }
 
   /** Returns the variables that do the same for the programs that a user of the library starts. */
   callerEnvironment(): Readonly<Record<string, string>> {
     const specs = this.supervisor.processes.map(({ spec }) => spec);
-    const { sharing, privateServers } = this.#resources;
-    return { ...privateServers.variablesFor(process.env, 'library'), ...callerEnv(specs, this.#plan, sharing) };
+    const { sharing, privateServers, privateFiles } = this.#resources;
+    return {
+      ...privateServers.variablesFor(process.env, 'library'),
+      ...privateFiles.variablesFor(process.env),
+      ...callerEnv(specs, this.#plan, sharing),
+    };
+  }
+
+  /** The real paths of development's files and folders of which the test has copies. */
+  get copiedPaths(): readonly string[] {
+    return this.#resources.privateFiles.originals;
   }
 
   /** Calls `listener` whenever a process exits. The process's state is then still `running`, unless the process was being stopped. */

@@ -233,15 +233,37 @@ describe.each<[string, () => RunOptions]>([
     expect(printed).toContain('clusterctl start has used');
   });
 
+  describe('with a SQLite file in a variable', () => {
+    const content = 'SQLite format 3\0rows';
+    beforeEach(() =>
+      write({ Procfile: 'db: true\nweb: true', '.env': 'DB=sqlite:///store?timeout=5', store: content }),
+    );
+
+    it('gives processes and commands one copy', async () => {
+      const run = await openTest();
+      const value = envOf(run, 'db')?.['DB'] ?? '';
+      const [, copy = ''] = /^sqlite:\/{3}(\/.*clusterctl-run-.*)\?timeout=5$/.exec(value) ?? [];
+      expect([readFileSync(copy, 'utf8'), printed]).toEqual([content, 'the test gets a copy of store\n']);
+      expect([envOf(run, 'web')?.['DB'], run?.commandEnvironment({})['DB']]).toEqual([value, value]);
+    });
+
+    it('makes no copy for only some of its entries', async () => {
+      write(consent);
+      expect(await openTest()).toBeNull();
+      expect(printed).toMatch(/^blocker: web: the database .* already has data/);
+    });
+  });
+
   describe.each<[string, Files, string]>([
     ['a data setting', { 'clusterctl.yaml': 'processes: { db: { data: files } }' }, 'files/rows'],
     ['a path in a variable', { '.env': 'DB=dev.sqlite3' }, 'dev.sqlite3'],
-    ['a URL', { '.env': 'DB=sqlite+aiosqlite:///./var/store?timeout=5' }, 'var/store'],
+    ['a URL', { '.env': 'DB=sqlite+aiosqlite:///./var/store.db?timeout=5' }, 'var/store.db'],
     ['a connection string', { '.env': 'DB="Data Source=app.db;Cache=Shared"' }, 'app.db'],
     ['a folder in a variable', { '.env': 'PGDATA=pgdata' }, 'pgdata/PG_VERSION'],
     ['--data-dir', plainProcfile, database],
   ])('with a database from %s', (_, files, file) => {
-    const content = 'SQLite format 3\0';
+    // A SQLite file would be copied.
+    const content = 'rows';
     beforeEach(() => write({ Procfile: 'db: true', ...files }));
 
     it('refuses what was there before, until the user consents', async () => {

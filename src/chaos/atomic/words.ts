@@ -200,7 +200,8 @@ export function problemOf(baseline: Baseline): string | null {
   if (writes.some(isSettled) || requiredOf(baseline).some(({ verb }) => verb !== 'opaque')) return null;
   return writes.some(({ min, verb }) => min > 0 && verb !== 'opaque')
     ? 'all its writes look like bookkeeping: list those that matter in atomic: { require: [NAME] }, or choose another action'
-    : 'the relay can read no write that it makes in every execution: let it store new data each time, as with $CLUSTERCTL_ACTION_ID, or check the data with expect';
+    : 'the relay can read no write that it makes in every execution: let it store new data each time, as with $CLUSTERCTL_ACTION_ID, or check the data with expect' +
+        (writes.length === 0 ? '; if it is redirected to a login, see "Forms and logins" in the manual' : '');
 }
 
 function unique(texts: readonly string[]): readonly string[] {

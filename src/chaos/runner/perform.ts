@@ -7,6 +7,7 @@ import type { Redacted } from '../../base/redactor.ts';
 import type { EtcdUse } from '../../faults/model/etcd-use.ts';
 import { meshOf, namesOf } from '../../faults/model/link-resolver.ts';
 import { realAddressProblem } from '../../faults/planning/dry-run.ts';
+import { keepsNoConnection } from '../../run/frameworks/django.ts';
 import { openFilesOf } from '../../run/open-files.ts';
 import { clustersWithOwnAddresses } from '../../run/own-addresses.ts';
 import type { Run } from '../../run/run.ts';
@@ -262,6 +263,8 @@ class ScenarioRun {
       const isBaseline = this.#isBaseline;
       const { processes } = this.#run.supervisor;
       const sharingData = processes.flatMap(({ spec }) => (spec.shareData === true ? spec.name : []));
+      const developmentServers = processes.flatMap(({ spec }) => (keepsNoConnection(spec.command) ? spec.name : []));
+      const { copiedPaths } = this.#run;
       const containerData = isBaseline ? await containerDataOf(this.#run, this.#stateDir) : [];
       this.#topology = {
         ...topologyOf(this.#run),
@@ -273,6 +276,8 @@ class ScenarioRun {
           udpUsers: udpUsersOf(this.#run),
         }),
         ...(isBaseline && sharingData.length > 0 && { sharingData }),
+        ...(isBaseline && copiedPaths.length > 0 && { copiedPaths }),
+        ...(developmentServers.length > 0 && { developmentServers }),
         ...(containerData.length > 0 && { containerData }),
       };
     }

@@ -4,7 +4,7 @@ import { basename, dirname, relative, sep } from 'node:path';
 import { isWithin } from '../../base/paths.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { recordsFolder } from '../../run/sharing/data-records.ts';
-import { cacheFolder, changedFiles, databaseName } from '../../run/sharing/databases.ts';
+import { cacheFolder, changedFiles, databaseName, databaseOf } from '../../run/sharing/databases.ts';
 import type { OpenFile } from '../topology.ts';
 
 export interface DataFile {
@@ -17,6 +17,8 @@ export interface DataScan {
   /** The folders in which changed files are looked for. */
   readonly roots: readonly string[];
   readonly excluded: readonly string[];
+  /** The run has used copies of these, so a change there is the work of development, unless a process has the file open. */
+  readonly copied?: readonly string[];
   /** The start of the run, as Unix time. */
   readonly sinceMs: number;
   readonly openFiles: readonly OpenFile[];
@@ -35,7 +37,8 @@ export function dataFilesOf(scan: DataScan): readonly DataFile[] {
   // The run itself writes the records, whose folder may be within a root.
   const excluded = scan.excluded.concat(recordsFolder(process.env) ?? []).map(realPath);
   const ownOutputs = [1, 2].map((descriptor) => tryOr(() => fstatSync(descriptor).ino, -1));
-  const changed = [...changedFiles(roots, scan.sinceMs)].map((path) => ({ path }));
+  const isCopied = (path: string) => scan.copied?.some((original) => isWithin(original, databaseOf(path) ?? path));
+  const changed = [...changedFiles(roots, scan.sinceMs)].flatMap((path) => (isCopied(path) ? [] : { path }));
   return [...scan.openFiles, ...changed].filter(({ path }) => {
     if (excluded.some((other) => isWithin(other, path))) return false;
     if (ownOutputs.includes(tryOr(() => lstatSync(path).ino, 0))) return false;

@@ -182,6 +182,7 @@ export function sharedFiles(
       ...topology.processes.flatMap((process) => (process.type === 'etcd' ? [] : process.cwd)),
     ],
     excluded: [dirname(result.file), ...scenario.explore.notData.map((path) => resolve(cwd, path))],
+    copied: topology.copiedPaths ?? [],
     sinceMs: Date.parse(result.startedAt),
     openFiles: topology.openFiles ?? [],
   });

@@ -9,6 +9,7 @@ import { suggest } from '../../base/suggest.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
 import { withDeclaredFiles } from '../../run/declared-files.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
+import { withCopies } from '../../run/frameworks/copies.ts';
 import { procfileOf, stateDirOf } from '../../run/options.ts';
 import { processSettings, settingsEnv } from '../../run/process-settings.ts';
 import { configFile, configFolder, readConfig, withSharedTemplates } from '../../run/read-config.ts';
@@ -131,10 +132,11 @@ export async function exec(
   const ownFolder = settings.cwd === null ? undefined : resolve(configFolder(wanted), settings.cwd);
   const cwd = ofEntry === null ? here : ownFolder;
   const { runInForeground } = await import('../foreground.ts');
+  const moved = { ...env, ...movedVariables(env, moves, services, ofRun?.socketMoves), ...ofTest };
   const child = runInForeground(
     file,
     rest,
-    { ...env, ...movedVariables(env, moves, services, ofRun?.socketMoves), ...ofTest },
+    isInTest ? withCopies(moved, cwd ?? process.cwd(), run.status.source) : moved,
     cwd,
   );
   passSignalsOn(child);

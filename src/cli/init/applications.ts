@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import * as z from 'zod';
+import { maybe } from '../../base/files/foreign-file.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import { readTextFile } from '../../base/files/text-file.ts';
 import { parseObject } from '../../base/json-check.ts';
@@ -11,7 +12,6 @@ import { shellWord } from '../../base/shell-word.ts';
 import { portStep } from '../../supervisor/plan.ts';
 import { namesIn, readIfThere } from '../../supervisor/small-files.ts';
 import { fromComposer } from './composer-script.ts';
-import { maybe } from './foreign-file.ts';
 import { fromScripts } from './package-scripts.ts';
 import { EntryNames, type Stack, type StackProcess } from './stack.ts';
 

@@ -1,6 +1,7 @@
 /** Finds the local servers that a project uses but does not run. Only names and ports are returned. Pure. */
 
 import * as z from 'zod';
+import { maybe, readForeignFile, text } from '../../base/files/foreign-file.ts';
 import { isLocalhost, parseConnectionString, schemeOf } from '../../supervisor/services/connection-string.ts';
 import {
   type Protocol,
@@ -9,7 +10,6 @@ import {
   storeOfProgram,
   stores,
 } from '../../supervisor/services/protocols.ts';
-import { maybe, readForeignFile, text } from './foreign-file.ts';
 import { EntryNames, type StackProcess } from './stack.ts';
 
 type Variables = Readonly<Record<string, string>>;

@@ -14,7 +14,7 @@ import { system } from '../../base/system/system.ts';
 import type { Relay } from '../../faults/links/relay.ts';
 import type { CallVerdict } from '../../faults/proxy/tap/call-judge.ts';
 import { realPath } from '../../supervisor/control/path.ts';
-import { type Participant, unrelayedCaller } from '../../supervisor/participant.ts';
+import { type Address, type Participant, unrelayedCaller } from '../../supervisor/participant.ts';
 import type { Target } from '../../supervisor/ports/quiet-check.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
@@ -23,6 +23,7 @@ import { movedAddress, movedCommand, movedVariables } from '../../supervisor/ser
 import { isOfThisMachine } from '../../supervisor/services/network.ts';
 import { hasAddress, type Service } from '../../supervisor/services/service.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
+import type { EntryMove } from '../frameworks/moved-ports.ts';
 import { namesByPid, openCalls } from '../outside-calls.ts';
 import type { RunPlan } from '../plan.ts';
 import type { Report } from '../report.ts';
@@ -30,6 +31,7 @@ import { addressedText } from '../sharing/address-rules.ts';
 import { sharesAllData } from '../sharing/consent.ts';
 import type { DevelopmentCopies } from '../sharing/development-copies.ts';
 import { testsApplication } from '../tests-application.ts';
+import { portVariablesOf } from '../variables.ts';
 import type { Judgement } from './call-guard.ts';
 import { type DumpHandover, dumpHandover } from './dumps.ts';
 import { implicitService } from './implicit-services.ts';
@@ -63,6 +65,8 @@ const unknownProcess = 'a program of the test';
 const noTap: TapCoverage = { processes: false, commands: false, sockets: false };
 
 export class PrivateServers {
+  /** The processes that do not have the port in their command. Set this before `provide`. */
+  entryMoves: readonly EntryMove[] = [];
   readonly #report: Report;
   readonly #standIns = new StandIns();
   /** The final verdicts for programs without the tap, which keeps its own. */
@@ -115,7 +119,7 @@ export class PrivateServers {
 
   /** Whether the commands beside the processes need verdicts too, because there is an outside store. */
   get guardsCommands(): boolean {
-    return this.#replacements?.hasStore === true;
+    return this.#replacements !== null && (this.#replacements.hasStore || this.entryMoves.length > 0);
   }
 
   /** Whether only a look at its connections can show that a process has reached an outside server. */
@@ -138,7 +142,7 @@ export class PrivateServers {
     if (!testsApplication(plan)) return ok(undefined);
     this.#plan = plan;
     this.#verdicts.clear();
-    const named = namedServers(plan);
+    const named = namedServers(plan).filter(({ address }) => address === null || this.#entryAt(address) === undefined);
     const hosts = await configuredHosts(plan, named);
     const replacements = this.#replacements;
     const refused =
@@ -152,8 +156,10 @@ export class PrivateServers {
     if (blockers.length > 0) return err(endedText(blockers));
     if (replacements === null || onlyDumps) return ok(undefined);
 
-    const leadingOf = (isTapped: boolean, isGuarded: boolean): Promise<Leading> =>
-      replacements.leadingOf(unrelayedCaller, { isTapped, isGuarded, isProcess: false, tap: this.#tap });
+    const leadingOf = async (isTapped: boolean, isGuarded: boolean): Promise<Leading> =>
+      this.#withEntryMoves(
+        await replacements.leadingOf(unrelayedCaller, { isTapped, isGuarded, isProcess: false, tap: this.#tap }),
+      );
     const isTapped = this.#tap.commands;
     this.#leadings = {
       test: await leadingOf(isTapped, false),
@@ -181,7 +187,9 @@ export class PrivateServers {
     const { moves } = this.#leadings.step;
     return [...declared, ...implicit].map((service) => {
       const substitute = own.get(service.name);
-      const closed = service.addresses.map((address) => movedAddress(address, this.#replacements?.closed ?? []));
+      const closed = service.addresses.map((address) =>
+        movedAddress(address, [...this.entryMoves, ...(this.#replacements?.closed ?? [])]),
+      );
       if (substitute === undefined && closed.every((address, at) => address === service.addresses[at])) return service;
       const fileValues = { ...service.fileValues, ...movedVariables({}, moves, [service]) };
       return {
@@ -209,12 +217,13 @@ export class PrivateServers {
     if (this.#replacements === null || spec.endpoint !== null) return spec;
     const { name, command, env, ready } = spec;
     const isTapped = this.#tap.processes;
-    const leading = await this.#replacements.leadingOf(name, {
+    const ofServers = await this.#replacements.leadingOf(name, {
       isTapped,
       isGuarded: true,
       isProcess: true,
       tap: this.#tap,
     });
+    const leading = this.#withEntryMoves(ofServers, env);
     const led = loadsEnvFiles ? this.#variablesWithFiles(env, leading) : this.#variablesIn(env, leading);
     const added = { ...led, ...(!isTapped && this.#preloads?.variablesFor(env, name)) };
     // Faults do not hit a ready check.
@@ -237,6 +246,11 @@ export class PrivateServers {
   async judgeCall(caller: string, target: Target): Promise<CallVerdict> {
     const substitutes = this.#replacements?.substitutes;
     if (substitutes === undefined) return { type: 'direct' };
+    const moved = 'path' in target ? undefined : this.#entryAt(target);
+    if (moved !== undefined) {
+      const service = this.services(true).find((one) => hasAddress(one, moved.to))?.name ?? moved.name;
+      return { type: 'port', port: moved.to.port, service: this.#tap.processes && service !== caller ? service : null };
+    }
     try {
       let substitute = this.#standInAt(target);
       if (substitute === undefined) {
@@ -313,6 +327,19 @@ export class PrivateServers {
   async close(): Promise<void> {
     this.#standIns.close();
     await this.#replacements?.close();
+  }
+
+  #entryAt({ host, port }: Address): EntryMove | undefined {
+    return this.entryMoves.find(({ from }) => from.port === port && (isLocalhost(host) || isOfThisMachine(host)));
+  }
+
+  /** Without the tap, the variables in `env` have the ports at which the relay leads its process to the others. */
+  #withEntryMoves(leading: Leading, env: EnvironmentVariables = {}): Leading {
+    const moves = this.entryMoves.map(({ name, from, to }) => {
+      const [variable = ''] = portVariablesOf({ name, entry: name });
+      return { from, to: { ...to, port: Number(env[variable] ?? to.port) } };
+    });
+    return { ...leading, moves: [...moves, ...leading.moves] };
   }
 
   #variablesIn(env: EnvironmentVariables, leading: Leading): Readonly<Record<string, string>> {

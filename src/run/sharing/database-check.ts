@@ -2,15 +2,12 @@
  * Refuses a test that would change a database file or folder which was there before the test, unless only tests have written to it.
  *
  * A database is learned at the earliest of three moments:
- * 1. Before anything starts, if a variable or the setting `data` names it.
+ * 1. Before anything starts, if a variable or the setting `data` names it. A variable names the copy of a SQLite file by then.
  * 2. Before a container starts, if the container mounts it.
  * 3. At each `look`, from the files that the processes have open for writing. The first look also finds files that were closed again.
  */
-import { statSync } from 'node:fs';
-import { dirname, relative, sep } from 'node:path';
 import { isWithin } from '../../base/paths.ts';
 import type { Qualifier } from '../../base/qualifier.ts';
-import { tryOr } from '../../base/try-or.ts';
 import { resolveLinks } from '../../faults/disk/folder.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
@@ -19,14 +16,15 @@ import { type RunOptions, stateDirOf } from '../options.ts';
 import { sharesData } from './consent.ts';
 import type { DataRecords } from './data-records.ts';
 import {
-  cacheFolder,
   changedFiles,
   databaseOf,
   hasContent,
   isClosedFolder,
   isCreatedSince,
   isDatabase,
-  pathsIn,
+  isInCache,
+  isWritable,
+  namedPaths,
   showsUse,
 } from './databases.ts';
 import { oldDataRefusal } from './rules.ts';
@@ -137,25 +135,4 @@ export class DatabaseCheck {
   #report(refusal: Qualifier | null): void {
     if (refusal !== null) this.#around.reportOnce(refusal);
   }
-}
-
-/** A variable of the shell counts only for a path in the project: the shell also names the databases of its own tools. */
-function namedPaths({ env, cwd }: ProcessSpec): readonly (readonly [variable: string, path: string])[] {
-  return Object.entries(env).flatMap(([variable, value = '']) =>
-    pathsIn(value, cwd)
-      .filter((path) => (value !== process.env[variable] || isWithin(cwd, path)) && !isInCache(path, cwd))
-      .map((path) => [variable, path] as const),
-  );
-}
-
-/** The folders above a project say nothing about its files. */
-function isInCache(path: string, cwd: string): boolean {
-  const root = [cwd, resolveLinks(cwd)].find((folder) => isWithin(folder, path)) ?? sep;
-  return dirname(relative(root, path))
-    .split(sep)
-    .some((name) => cacheFolder.test(name));
-}
-
-function isWritable(path: string): boolean {
-  return (tryOr(() => statSync(path).mode, 0) & 0o222) !== 0;
 }

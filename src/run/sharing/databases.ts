@@ -1,9 +1,11 @@
 /** Recognizes the files and folders of databases, and finds the paths that a variable may name. */
 import { closeSync, lstatSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { isWithin } from '../../base/paths.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { resolveLinks } from '../../faults/disk/folder.ts';
+import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { namesIn } from '../../supervisor/small-files.ts';
 
 /** Tools keep databases in these folders too, but can build them again. */
@@ -32,6 +34,10 @@ export function databaseOf(file: string): string | null {
   return [...folders, file.replace(sqliteCompanion, '')].find(isDatabase) ?? null;
 }
 
+export function isSqlite(path: string): boolean {
+  return tryOr(() => statSync(path).isFile(), false) && hasSqliteHeader(path);
+}
+
 function hasSqliteHeader(file: string): boolean {
   const header = Buffer.alloc(sqliteHeader.length);
   const descriptor = tryOr(() => openSync(file, 'r'), null);
@@ -46,12 +52,36 @@ function hasSqliteHeader(file: string): boolean {
  * Drivers disagree on whether `sqlite:///dev.db` is absolute, so the result has both readings. Pure.
  */
 export function pathsIn(value: string, cwd: string): readonly string[] {
-  if (/[?&]mode=(?:ro|memory)(?:&|$)/.test(value)) return [];
-  const paths = value.split(';').flatMap((part) => {
-    const [, prefix, rest = ''] = /^((?:[\w+.-]+:)+|[\w ]+=)?([^?]*)/.exec(part) ?? [];
-    return prefix?.endsWith(':') ? [rest, rest.replace(/^\/\/\/?/, '')] : [rest];
+  const paths = partsOf(value).flatMap(({ readings }) => readings.map(({ path }) => resolve(cwd, path)));
+  return [...new Set(paths)];
+}
+
+/** Returns the value with each path for which `moved` returns an absolute path replaced by that. Pure. */
+export function withMovedPaths(value: string, cwd: string, moved: (path: string) => string | undefined): string {
+  const parts = partsOf(value).map(({ text, readings }) => {
+    for (const { before, path, after } of readings) {
+      const to = moved(resolve(cwd, path));
+      // The slashes of `sqlite:////srv/dev.db` stay as they are.
+      if (to !== undefined) return before + (/^\/*(?=\/)/.exec(path)?.[0] ?? '') + to + after;
+    }
+    return text;
   });
-  return [...new Set(paths.filter((path) => path !== '').map((path) => resolve(cwd, path)))];
+  return parts.join(';');
+}
+
+interface ValuePart {
+  readonly text: string;
+  readonly readings: readonly Readonly<Record<'before' | 'path' | 'after', string>>[];
+}
+
+function partsOf(value: string): readonly ValuePart[] {
+  if (/[?&]mode=(?:ro|memory)(?:&|$)/.test(value)) return [{ text: value, readings: [] }];
+  return value.split(';').map((text) => {
+    const [, prefix = '', rest = '', after = ''] = /^((?:[\w+.-]+:)+|[\w ]+=)?([^?]*)(.*)/s.exec(text) ?? [];
+    const slashes = prefix.endsWith(':') ? (/^\/\/\/?/.exec(rest) ?? []) : [];
+    const readings = ['', ...slashes].map((own) => ({ before: prefix + own, path: rest.slice(own.length), after }));
+    return { text, readings: readings.filter(({ path }) => path !== '') };
+  });
 }
 
 /**
@@ -123,4 +153,28 @@ export function lastWriteMs(path: string): number {
       ),
     0,
   );
+}
+
+/** A variable of the shell counts only for a path in the project: the shell also names the databases of its own tools. */
+export function namedPaths({
+  env,
+  cwd,
+}: Pick<ProcessSpec, 'env' | 'cwd'>): readonly (readonly [variable: string, path: string])[] {
+  return Object.entries(env).flatMap(([variable, value = '']) =>
+    pathsIn(value, cwd)
+      .filter((path) => (value !== process.env[variable] || isWithin(cwd, path)) && !isInCache(path, cwd))
+      .map((path) => [variable, path] as const),
+  );
+}
+
+/** The folders above a project say nothing about its files. */
+export function isInCache(path: string, cwd: string): boolean {
+  const root = [cwd, resolveLinks(cwd)].find((folder) => isWithin(folder, path)) ?? sep;
+  return dirname(relative(root, path))
+    .split(sep)
+    .some((name) => cacheFolder.test(name));
+}
+
+export function isWritable(path: string): boolean {
+  return (tryOr(() => statSync(path).mode, 0) & 0o222) !== 0;
 }

@@ -19,6 +19,7 @@ export interface PortConflicts {
 
 export async function portConflicts(
   specs: readonly Pick<ProcessSpec, 'name' | 'command' | 'env' | 'port' | 'ports'>[],
+  isTest = false,
 ): Promise<PortConflicts> {
   if (specs.length === 0) return { refused: new Map(), warnings: [] };
   const etcds = specs.filter((spec) => programOf(spec.command) === 'etcd');
@@ -32,7 +33,9 @@ export async function portConflicts(
     })),
   );
   const listening = new Set(await system.listening(wanted.map(({ port }) => port)));
-  const advice = 'stop that process, or choose another port (--base-port auto gives each checkout its own)';
+  const advice = isTest
+    ? 'stop that process, or let the test choose the port: write $PORT in the command, and give no --base-port'
+    : 'stop that process, or choose another port (--base-port auto gives each checkout its own)';
   const warnings = wanted
     .filter(({ port }) => listening.has(port))
     .map(

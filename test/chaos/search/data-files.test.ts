@@ -26,6 +26,14 @@ it('distinguishes data from caches and logs', () => {
   ]);
 });
 
+it('does not blame the run for a change of what it has copied, unless it has that open', () => {
+  const copied = ['pgdata', 'dist/app.sqlite'].map((name) => join(root, name));
+  const openFiles = [{ process: 'web', path: join(root, 'dist/app.sqlite') }];
+  const names = (more: object) => dataNames(dataFilesOf({ ...scan, copied, ...more }), root).toSorted();
+  expect(names({})).toEqual(['level/000003.log', 'orders.json']);
+  expect(names({ openFiles })).toContain('dist/app.sqlite');
+});
+
 it('leaves out the folders of other tests if TMPDIR is in the project', () => {
   const project = join(folder, 'project');
   const files = ['tmp/clusterctl-run-a/db/1.db', 'tmp/clusterctl-server-1-a/data/1', 'tmp/a.db', 'clusterctl-a/b.db'];

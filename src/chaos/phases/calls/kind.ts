@@ -25,7 +25,7 @@ async function obstacle({ request: { subject }, baseline, topology }: Search): P
   const missed = missedServers(topology, subject.scenario.explore);
   if (missed.length > 0)
     return `nothing can be judged, because ${listed(missed, 'and')} must first be declared under services in clusterctl.yaml`;
-  const [file] = await sqliteAmong(sharedFiles(baseline, topology, subject));
+  const [file] = await sqliteAmong([...sharedFiles(baseline, topology, subject), ...copiedFiles(topology)]);
   return file === undefined
     ? null
     : `nothing can be judged, because the writes to ${file.what} pass no connection: use PostgreSQL or MySQL for the test`;
@@ -50,6 +50,11 @@ async function phasesOf(
     note(
       'without expect, wrong data after a failed call goes unnoticed: add atomic: true to the action, or expect: { exec: … }',
     );
-  const files = await sqliteAmong(sharedFiles(baseline, topology, subject));
+  const files = await sqliteAmong([...sharedFiles(baseline, topology, subject), ...copiedFiles(topology)]);
   return actions.map((action) => new CallPhase(action, { scenario, spared, files, selection, clock: deadline.clock }));
+}
+
+/** The copies are gone with the first run, but their originals show what they were. */
+function copiedFiles({ copiedPaths = [] }: Search['topology']): readonly { readonly path: string }[] {
+  return copiedPaths.map((path) => ({ path }));
 }

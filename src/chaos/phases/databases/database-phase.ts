@@ -7,6 +7,7 @@ import type { Scenario } from '../../scenario/scenario.ts';
 import type { Ran, Script } from '../../search/lab.ts';
 import type { BatchPhase, Entry, Limits, Proposal, Queue, Shrinking, Wording } from '../../search/phase.ts';
 import type { Topology } from '../../topology.ts';
+import { withoutFalsePasses } from './development-servers.ts';
 import { type DatabaseFault, faultWords, scriptOf, termsOf, verbs } from './faults.ts';
 import { cellOf, databaseWording, nameOf } from './wording.ts';
 
@@ -32,6 +33,7 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
   readonly #observed = new Map<string, Qualifier>();
   /** The time without writes in the last passed run of each fault, by its words. */
   readonly #downMs = new Map<string, number>();
+  #lastTopology: ScenarioResult['topology'];
 
   constructor(scenario: Scenario, faultsOf: (topology: Topology) => readonly DatabaseFault[]) {
     this.#scenario = scenario;
@@ -68,6 +70,7 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
   }
 
   observe({ result }: Ran, { steps: [first] }: Script): void {
+    this.#lastTopology = result.topology ?? this.#lastTopology;
     const words = first?.['fault'];
     if (typeof words === 'string' && result.outcome === 'passed' && !this.#downMs.has(words))
       this.#downMs.set(words, downMsOf(result));
@@ -89,6 +92,11 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
   }
 
   limits(entries: readonly Entry<DatabaseFault>[]): Limits {
+    if (this.#lastTopology === undefined) return this.#limitsOf(entries);
+    return withoutFalsePasses(entries, this.#lastTopology, (judged) => this.#limitsOf(judged));
+  }
+
+  #limitsOf(entries: readonly Entry<DatabaseFault>[]): Limits {
     const trials = entries.flatMap((entry) => entry.trial.map((fault) => ({ entry, fault })));
     const untried = trials.flatMap(({ entry: { state, outcome, detail, essential, exclusion }, fault }) => {
       // The summary names an essential trial, and a client without open connections has none that could go silent.

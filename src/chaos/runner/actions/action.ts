@@ -17,6 +17,7 @@ import type { TimedAttempt } from '../context/timed-attempt.ts';
 import { timedAttempt } from '../context/timed-attempt.ts';
 import { checkAnswers, type ExpectContext } from '../expect/answers.ts';
 import { pause, pollUntil } from '../waits.ts';
+import { mayBeStarting } from './first-failure.ts';
 import type { CallTracer, TracedRun } from './tracer.ts';
 
 const prepareTimeoutMs = 60_000;
@@ -27,7 +28,7 @@ const expectTimeoutMs = 60_000;
 export interface ActionContext
   extends Omit<ExpectContext, 'faults'>,
     Pick<StepContext, 'faults' | 'actionVariables' | 'startAppending' | 'relayed' | 'untilBaseline'> {
-  readonly ports: Pick<StepContext['ports'], 'until' | 'opensLate'>;
+  readonly ports: Pick<StepContext['ports'], 'until' | 'opensLate' | 'awaitsStart'>;
   readonly run: TracedRun & {
     readonly faults: Pick<Run['faults'], 'faults' | 'execute'>;
     readonly observer: Pick<Run['observer'], 'observation'>;
@@ -191,8 +192,16 @@ export class ScenarioAction {
       return this.runWhenListening();
     if (result.attempt.type !== 'passed' && (await this.#opensLate(targetOf(plan.check))))
       return this.runWhenListening();
+    if (ports?.ok !== false && (await this.#awaitsStart(result.attempt))) return this.runWhenListening();
     if (ports?.ok !== false || result.attempt.type === 'passed') return result;
     return { ...result, attempt: { ...result.attempt, message: ports.error } };
+  }
+
+  async #awaitsStart(attempt: AttemptResult): Promise<boolean> {
+    const { context, plan } = this;
+    const isFirst = this.successes === 0 && context.faults.periods.length === 0;
+    if (!isFirst || attempt.type === 'passed' || !mayBeStarting(attempt)) return false;
+    return context.ports.awaitsStart(targetOf(plan.check), `${plan.name} ${outcomeText(attempt)}`);
   }
 
   /** After a fault, a failure is not a sign of a port that is still closed. */

@@ -21,6 +21,7 @@ import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
 import { actionSpanOf } from './action-span.ts';
 import { AtomicCheck, type AtomicVerdict } from './atomic-check.ts';
 import { bypassesOf, databaseFilesOf } from './bypasses.ts';
+import { needsSession, sessionAdvice } from './first-failure.ts';
 import { learnLateCalls, learnProfile } from './learn.ts';
 import type { RaceReport } from './race-check.ts';
 import { RaceCheck } from './race-check.ts';
@@ -321,8 +322,10 @@ export class Actions {
     const { attempt, hang } = await action.runWhenListening();
     const { periods } = this.#context.faults;
     const detail = outcomeText(attempt);
-    if (attempt.type !== 'passed' && periods.length === 0)
-      return { outcome: 'failed', detail: `${detail} without any fault` };
+    if (attempt.type !== 'passed' && periods.length === 0) {
+      const advice = action.successes === 0 && needsSession(attempt) ? `; ${sessionAdvice}` : '';
+      return { outcome: 'failed', detail: `${detail} without any fault${advice}` };
+    }
     const isAcceptable = attempt.type === 'passed' || periods.some(({ toMs }) => toMs >= startMs);
     const violation = hang ?? (isAcceptable ? null : await action.runUntilSuccess());
     this.#record(violation);

@@ -16,6 +16,7 @@ import type { CheckReport } from '../../result/result.ts';
 import { judge } from '../judge.ts';
 import { pause } from '../waits.ts';
 import { outcomeText, type ScenarioAction } from './action.ts';
+import { needsSession, sessionAdvice } from './first-failure.ts';
 
 export const cleanExecutions = 3;
 /** Long enough to see a poll or a heartbeat that comes once a second. */
@@ -186,7 +187,8 @@ async function cleanExecution(action: ScenarioAction, windowMs: number): Promise
   const read = await action.startTrace();
   const { execution, attempt, tookMs } = await action.runWhenListening();
   if (attempt.type !== 'passed') {
-    const advice = attempt.code === 'timeout' ? timeoutAdvice : repeatAdvice;
+    const lacksSession = action.successes === 0 && needsSession(attempt);
+    const advice = attempt.code === 'timeout' ? timeoutAdvice : lacksSession ? sessionAdvice : repeatAdvice;
     return err(`${action.plan.name} ${outcomeText(attempt)} without any fault; ${advice}`);
   }
   const endMs = Math.max(tookMs, (await read()).at(-1)?.atMs ?? 0);

@@ -1,21 +1,19 @@
 /** Waits for the ports that an action uses, because a process without a ready check may not listen yet. */
-import { readFileSync, statSync } from 'node:fs';
-import { resolve } from 'node:path';
 import type { Clock } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { shellWords } from '../../../base/shell-word.ts';
 import { system } from '../../../base/system/system.ts';
-import { tryOr } from '../../../base/try-or.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import type { Run } from '../../../run/run.ts';
 import { portVariablesOf } from '../../../run/variables.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
+import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
+import { withScripts } from '../options/scripts.ts';
 import { pause, pollUntil } from '../waits.ts';
 
 const pollMs = 100;
+const repeatMs = 500;
 /** A server may open another port, as for metrics, this long before its own. */
 const otherPortMs = 5_000;
-const scriptBytesMax = 256 * 1024;
 const inspectorPort = 9229;
 const localAddress = /\b(?:localhost|127\.0\.0\.1):(\d{2,5})\b/g;
 
@@ -32,6 +30,8 @@ export class ListeningPorts {
   readonly #reached = new Set<string>();
   /** For each text, the fixed ports on which nothing listened, and which it may never call. */
   readonly #postponed = new Map<string, readonly number[]>();
+  /** The texts whose first execution has been repeated. */
+  readonly #repeated = new Set<string>();
   readonly #clock: Clock;
   readonly #warn: (text: string) => void;
 
@@ -64,11 +64,7 @@ export class ListeningPorts {
     const starts = processes.reduce((sum, process) => sum + process.starts, 0);
     const last = this.#awaited.get(target);
     if (last?.starts === starts) return last.result;
-    const text = [target, ...(shellWords(target) ?? []).map((word) => scriptAt(resolve(this.#cwd, word)))].join('\n');
-    const fixed = [...new Set([...text.matchAll(localAddress)].map(([, port]) => Number(port)))];
-    // By the convention of Procfiles, `web` serves HTTP.
-    const names: readonly string[] =
-      text.match(/\bCLUSTERCTL_PORT_\w+/g) ?? (fixed.length > 0 ? [] : ['CLUSTERCTL_PORT_WEB']);
+    const { names, fixed } = this.#portsIn(target);
     for (const name of new Set(names)) {
       const process = processes.find(({ spec }) => portVariablesOf(spec).includes(name));
       if (process === undefined || (process.spec.port !== null && process.spec.ready.type !== 'started')) continue;
@@ -97,6 +93,35 @@ export class ListeningPorts {
     this.#postponed.delete(target);
     await this.#untilFixed(target, ports);
     return this.#reached.has(target);
+  }
+
+  /**
+   * Call this when a first execution has failed as it would while its server starts. Resolves to whether to repeat it, which is so
+   * while a process that it calls runs without a ready check, and for less than `startMaxMs`. Shows the first such failure.
+   */
+  async awaitsStart(target: string, failure: string): Promise<boolean> {
+    const { names, fixed } = this.#portsIn(target);
+    const starting = this.#run.supervisor.processes.find((process) => {
+      const { spec } = process;
+      const isCalled = portVariablesOf(spec).some((name) => names.includes(name)) || fixed.includes(spec.port ?? 0);
+      return isCalled && spec.ready.type === 'started' && this.#isStarting(process);
+    });
+    if (starting === undefined) return false;
+    if (!this.#repeated.has(target))
+      this.#warn(
+        `${failure}. ${starting.spec.name} has no ready check and may still be starting, so the action is repeated for at most cluster.readyWithin (${formatMs(this.#startMaxMs)})`,
+      );
+    this.#repeated.add(target);
+    await pause(repeatMs, this.#signal, this.#clock);
+    return !this.#signal.aborted;
+  }
+
+  /** Returns the variables and the fixed ports in a URL, or in a command and its scripts. */
+  #portsIn(target: string): { readonly names: readonly string[]; readonly fixed: readonly number[] } {
+    const text = withScripts(target, this.#cwd);
+    const fixed = [...new Set([...text.matchAll(localAddress)].map(([, port]) => Number(port)))];
+    // By the convention of Procfiles, `web` serves HTTP.
+    return { names: text.match(/\bCLUSTERCTL_PORT_\w+/g) ?? (fixed.length > 0 ? [] : ['CLUSTERCTL_PORT_WEB']), fixed };
   }
 
   /** Warns once if a process has listened on another port for a while, and goes on waiting: it may open this port later. */
@@ -154,6 +179,7 @@ export class ListeningPorts {
     let silentMs = this.#clock.monotonicMs();
     await this.#poll(async () => {
       if (assigned !== null && (await system.listening([assigned])).length > 0) return true;
+      if (assigned !== null && usesPort(process.spec)) return !this.#isStarting(process);
       await observer.ports.scan();
       const [chosen] = this.#listeningPortsOf(name);
       if (chosen === undefined) {
@@ -182,10 +208,10 @@ export class ListeningPorts {
   }
 }
 
-/** Returns '' unless the path is that of a small file. */
-function scriptAt(path: string): string {
-  return tryOr(() => {
-    const status = statSync(path);
-    return status.isFile() && status.size <= scriptBytesMax ? readFileSync(path, 'utf8') : '';
-  }, '');
+/** Whether the command, or a variable such as `KC_HTTP_PORT=$PORT`, tells the process to listen on its PORT. */
+function usesPort({ command, env, port }: ProcessSpec): boolean {
+  const hasPort = (text = ''): boolean => new RegExp(`(?:^|[\\s:=])${port}(?![\\w.])`).test(text);
+  const isOwn = ([name, value]: readonly [string, string | undefined]): boolean =>
+    name !== 'PORT' && !name.startsWith('CLUSTERCTL_') && value !== process.env[name] && hasPort(value);
+  return /\$\{?PORT\b/.test(command) || hasPort(command) || Object.entries(env).some(isOwn);
 }

@@ -12,7 +12,8 @@ import { scenarioPasswords } from '../../evidence/scenario-copy.ts';
 import { checksIn } from '../../scenario/references.ts';
 import type { ScenarioFile } from '../../scenario-file.ts';
 import { plannedEnvironment } from './request-variables.ts';
-import { type ClusterFlags, runOptionsOf } from './run-options.ts';
+import { type ClusterFlags, folderOf, runOptionsOf } from './run-options.ts';
+import { withScripts } from './scripts.ts';
 
 /** A shorter value could be an ordinary word. */
 export const credentialLengthMin = 10;
@@ -24,7 +25,7 @@ export async function quietPlan({ scenario, file }: ScenarioFile, flags: Cluster
   return plan.ok ? plan.value : null;
 }
 
-export function redactorOf({ scenario, text }: ScenarioFile, plan: RunPlan | null): Redactor {
+export function redactorOf({ scenario, text, file }: ScenarioFile, plan: RunPlan | null): Redactor {
   const shared = plan === null ? process.env : plannedEnvironment(plan);
   const specs = plan?.planned.specs ?? [];
   const checks = [scenario.app?.ready, ...checksIn(scenario).map(({ check }) => check)];
@@ -35,11 +36,24 @@ export function redactorOf({ scenario, text }: ScenarioFile, plan: RunPlan | nul
     ),
     ...specs.flatMap(({ command }) => [...passwordsIn(command), ...credentialsIn(assignmentsIn(command))]),
     ...scenarioPasswords(text),
+    ...scenario.actions.flatMap(({ check }) =>
+      check.type === 'exec' ? sessionValuesIn(withScripts(check.command, folderOf(scenario, file))) : [],
+    ),
     plan?.options.remote?.password ?? '',
   ].filter(({ length }) => length >= credentialLengthMin);
   // Results refer to these by name, as to a process `postgres` whose user has the same name.
   const names = [...specs, ...(plan?.services ?? []), ...scenario.probes, ...scenario.actions].map(({ name }) => name);
   return new Redactor([...sent, ...credentials].filter((secret) => !names.some((name) => name.includes(secret))));
+}
+
+/** Returns the cookies and tokens of a request that a browser has copied as cURL. */
+function sessionValuesIn(script: string): readonly string[] {
+  const cookies = [...script.matchAll(/(?:\s(?:-b|--cookie) +\$?['"]|['"]cookie: *)([^'"\n]+)/gi)].flatMap(
+    ([, list = '']) => list.split(/; */).map((cookie) => cookie.slice(cookie.indexOf('=') + 1)),
+  );
+  const tokens = script.matchAll(/(?:[cx]srf[\w-]*|_token|authorization)(?:=|: *(?:\w+ )?)([^\s'"&;]+)/gi);
+  const values = [...cookies, ...[...tokens].map(([, value = '']) => value)].filter((value) => !value.includes('$'));
+  return values.flatMap((value) => [value, decodePercents(value)]);
 }
 
 /** Returns the values of variables that are named like credentials, also each of a list, and the passwords in all values. */

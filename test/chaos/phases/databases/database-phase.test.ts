@@ -84,9 +84,10 @@ async function search(
   text = 'probes: { order: { exec: order, outage: 4s } }\nexplore: { only: [stale-primary, restart db] }',
   calls: readonly CallFacts[] = [writes('web', 'db')],
   { resultOf, firstRunMs }: Machine = {},
+  developmentServers: readonly string[] = [],
 ) {
   const scenario = scenarioOf(text);
-  const topology = topologyOf(calls);
+  const topology = { ...topologyOf(calls), developmentServers };
   const violations = new Violations();
   const scripts: Script[] = [];
   const weakened: string[] = [];
@@ -179,6 +180,20 @@ describe('a failure after a managed failover', () => {
     const staleRead = { ...failed, kind: 'history', code: 'not-linearizable', stillHolds: 'sequential' } as const;
     expect(await search(onlyInFailover(staleRead))).toMatchObject({ weakened: [] });
   });
+});
+
+it.each([
+  ['web', 'survives', 'inconclusive'],
+  ['web', 'does not survive', 'failed'],
+  ['worker', 'is not hit by', 'passed'],
+])('a search in which the development server %s %s a failover is %s', async (name, _, outcome) => {
+  const verdict = await search(outcome === 'failed' ? onlyInFailover(stuck) : () => [], undefined, undefined, {}, [
+    name,
+  ]);
+  expect([verdict.outcome, JSON.stringify(verdict).includes('--nothreading')]).toEqual([
+    outcome,
+    outcome === 'inconclusive',
+  ]);
 });
 
 const faultsOf = (scripts: readonly Script[]) =>

@@ -1,13 +1,11 @@
-/** Reads another supervisor's YAML file by a schema of the supported keys, and lists all other keys. Pure. */
+/** Reads another program's YAML file by a schema of the supported keys, and lists all other keys. Pure. */
 
 import * as z from 'zod';
-import { readYaml } from '../../base/files/checked-yaml.ts';
-import type { Problem } from '../../base/files/problem.ts';
-import type { YamlPath } from '../../base/files/yaml.ts';
-import type { ReadScalar } from '../../base/files/yaml-values.ts';
-import { ok, type Result } from '../../base/result.ts';
-import { configSchema } from '../../supervisor/config/schema.ts';
-import type { RawSettings } from '../../supervisor/config/setting-table.ts';
+import { ok, type Result } from '../result.ts';
+import { readYaml } from './checked-yaml.ts';
+import type { Problem } from './problem.ts';
+import type { YamlPath } from './yaml.ts';
+import type { ReadScalar } from './yaml-values.ts';
 
 /** Records that the value at a path is not carried over as it is. */
 export type Note = (path: YamlPath, reason?: string) => void;
@@ -62,22 +60,4 @@ function* droppedPaths(whole: unknown, known: unknown, path: YamlPath): Generato
     for (const [key, value] of Object.entries(whole))
       yield* droppedPaths(value, kept.get(key), [...path, Array.isArray(whole) ? Number(key) : key]);
   }
-}
-
-/** Returns the settings that `clusterctl.yaml` accepts, and notes the others. */
-export function accepted(settings: { readonly [Key in keyof RawSettings]?: unknown }, note: Note): RawSettings {
-  const valid: RawSettings = {};
-  for (const [key, value] of Object.entries(settings)) {
-    if (value === undefined || /^(?:\[\]|\{\})$/.test(JSON.stringify(value))) continue;
-    const checked = configSchema.safeParse({ processes: { one: { [key]: value } } });
-    if (checked.success) Object.assign(valid, { [key]: value });
-    else note([], `${key} cannot be ${JSON.stringify(value)}: ${checked.error.issues[0]?.message}`);
-  }
-  return valid;
-}
-
-/** Returns the entries that the processes of these names have become, and notes those that have become none. */
-export function entriesOf(names: readonly string[], entries: ReadonlyMap<string, string>, note: Note): string[] {
-  for (const name of names) if (!entries.has(name)) note([], `it does not wait for ${name}, which has no command here`);
-  return names.flatMap((name) => entries.get(name) ?? []);
 }

@@ -1,0 +1,18 @@
+/** What a test needs to know of a web framework to keep it from the files of development. */
+
+export interface Framework {
+  /** A file that every project has, relative to its root. */
+  readonly marker: string;
+  /** Matches a command that runs the framework, in whatever folder. */
+  readonly commands: RegExp;
+  /** Returns what must lead each list variable, so that the interpreter loads the framework's file in the folder `hooks`. */
+  loaders(hooks: string): readonly Loader[];
+  /** Returns the framework's own variables for one process. `prefix` begins a path that no other process has. */
+  variables(prefix: string): Readonly<Record<string, string>>;
+}
+
+export interface Loader {
+  readonly variable: string;
+  readonly item: string;
+  readonly separator: string;
+}
