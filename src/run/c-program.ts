@@ -13,6 +13,8 @@ import recipes from './c-programs.json' with { type: 'json' };
 export interface CProgram {
   /** It stays valid until `close`, whatever happens to the cache. */
   readonly path: string;
+  /** The temporary folder that `close` removes. Null if the file has no name. */
+  readonly folder: string | null;
   /** What its test has printed. */
   readonly output: string;
   close(): void;
@@ -77,7 +79,7 @@ function writePublic(name: string, bytes: Buffer): Omit<CProgram, 'output'> {
   try {
     writeFileSync(path, bytes);
     for (const target of [path, dirname(path)]) chmodSync(target, 0o755);
-    return { path, close };
+    return { path, folder: dirname(path), close };
   } catch (error) {
     close();
     throw error;
@@ -89,7 +91,7 @@ function writeNameless(name: string, bytes: Buffer): Omit<CProgram, 'output'> {
   const file = writePublic(name, bytes);
   try {
     const descriptor = openSync(file.path, 'r');
-    return { path: `/proc/${process.pid}/fd/${descriptor}`, close: () => closeSync(descriptor) };
+    return { path: `/proc/${process.pid}/fd/${descriptor}`, folder: null, close: () => closeSync(descriptor) };
   } finally {
     file.close();
   }

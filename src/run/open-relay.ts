@@ -26,6 +26,8 @@ export interface OpenTap {
   /** The launcher of a command whose connections the relay does not carry, with all its arguments. Null if commands stay off the tap. */
   readonly commandLauncher: readonly string[] | null;
   readonly redirectsSockets: boolean;
+  /** The folder of the preloaded library, which a killed run would leave behind. Null if the library has no name. */
+  readonly folder: string | null;
 }
 
 const tapVariable = 'CLUSTERCTL_TAP';
@@ -41,10 +43,7 @@ export async function openRelay(
   if (problem !== null) return err(problem);
   const choice = tapChoice();
   const { relays, guards } = options;
-  // The thread starts while the programs are tested.
-  const hasThread = choice !== 'off' && process.platform === 'linux';
-  const [socket, ...programs] = await Promise.all([
-    hasThread ? proxy.ask('openTap', options) : err('there is no tap'),
+  const programs = await Promise.all([
     openTapProgram('tap'),
     openTapProgram('tap-retry.so'),
     relays ? openCProgram(programsFolder, 'tap-drop') : err('there is no relay'),
@@ -59,6 +58,7 @@ export async function openRelay(
   };
   if (!launcher.ok && choice === 'on')
     return fail(`${tapVariable} is on, but the tap cannot be used: ${launcher.error}`);
+  const socket = launcher.ok ? await proxy.ask('openTap', options) : launcher;
   if (launcher.ok && !socket.ok) return fail(`cannot open the tap: ${socket.error}`);
   const words = [...(guards ? ['--guards'] : []), socket.ok ? socket.value : '', library.ok ? library.value.path : ''];
   const tap = launcher.ok
@@ -67,6 +67,7 @@ export async function openRelay(
         commandLauncher:
           choice === 'processes' ? null : [launcher.value.path, '--same-session', ...words, unrelayedCaller],
         redirectsSockets: launcher.value.output === 'borrows',
+        folder: library.ok ? library.value.folder : null,
       }
     : null;
   if (!relays) return ok({ relay: null, tap, features: [], close });

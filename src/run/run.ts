@@ -204,6 +204,7 @@ export class Run {
       privateServers: resources.privateServers,
       calls: async () => [...(await this.#tappedCalls()), ...(await openCalls(this.supervisor.processes))],
     });
+    if (resources.tap?.folder) this.supervisor.ownFolders([resources.tap.folder]);
     const publishing = new SerialQueue();
     resources.privateServers.attach({
       processes: () => this.supervisor.processes,

@@ -192,7 +192,7 @@ it('no-tap and http-proxy: start with link faults has no tap, and a proxy variab
 });
 
 it('interrupted-connect: the tap lacks only its library', async () => {
-  const program = ok({ path: 'tap', output: '', close() {} });
+  const program = ok({ path: 'tap', folder: null, output: '', close() {} });
   vi.spyOn(cPrograms, 'openCProgram').mockImplementation(async (_, name) =>
     name.endsWith('.so') ? err('noexec') : program,
   );

@@ -34,8 +34,8 @@ export interface ClientDefaults {
   variablesFor(address: Address): Readonly<Record<string, string>>;
   /** Returns the variables with which development refuses a login that the private server accepts. */
   guardIn(env: EnvironmentVariables): Readonly<Record<string, string>>;
-  /** Development's error then has this word. */
-  readonly guardWord: string;
+  /** Returns parts of the errors of a client that has missed this stand-in: at development, or at a socket that does not exist. */
+  signsOfMiss(standIn: Address): readonly string[];
   /** The change that makes a client follow the variables. */
   readonly remedy: string;
 }

@@ -139,8 +139,8 @@ export class PrivateServers {
 
   /** Starts the private servers that the files name, unless they run. The error says that the reported blockers refuse the test. */
   async provide(plan: RunPlan, onlyDumps = false): Promise<Result<void, string>> {
-    if (!testsApplication(plan)) return ok(undefined);
     this.#plan = plan;
+    if (!testsApplication(plan)) return ok(undefined);
     this.#verdicts.clear();
     const named = namedServers(plan).filter(({ address }) => address === null || this.#entryAt(address) === undefined);
     const hosts = await configuredHosts(plan, named);
@@ -290,14 +290,14 @@ export class PrivateServers {
     this.#reportOnce(missedCall(caller, server, remedy));
   }
 
-  /** Call this with the output of a process. It ends the test if development has refused a login by the guard in the variables. */
+  /** Call this with the output of a process. It ends the test if a client has not followed the variables. */
   readOutput(name: string, output: Buffer): void {
-    for (const { server, kind } of this.#replacements?.substitutes.all ?? [])
-      if (kind?.defaults !== undefined && output.includes(`"${kind.defaults.guardWord}"`))
+    for (const { server, kind, address } of this.#replacements?.substitutes.all ?? [])
+      if (kind?.defaults?.signsOfMiss(address).some((sign) => output.includes(sign)))
         this.#reportOnce(
           qualifier(
             'reaches-development',
-            `${name} has called ${describeServer(server)}, and not the test's private server, so development has refused the login: ${kind.defaults.remedy}`,
+            `${name} has called ${describeServer(server)}, and not the test's private server, so its login has failed: ${kind.defaults.remedy}`,
           ),
         );
   }

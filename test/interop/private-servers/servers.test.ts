@@ -72,7 +72,15 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     expect(await test(files('delete from orders'), 'echo ran', off)).toMatch(
       /task has called localhost:\d+ \(DATABASE_URL\), and not the test's private server.*PGHOST and PGPORT[\s\S]*exit 1$/,
     );
-    const unguarded = { ...files(''), 'web.sh': `PGOPTIONS= psql -X ${url}/shop -c 'select pg_sleep(600)'` };
+    const withOptions = {
+      ...files(''),
+      'web.sh': `psql -X '${url}/shop?options=-cwork_mem%3D5MB' -c 'delete from orders'`,
+    };
+    expect(await test(withOptions, 'true', off)).toMatch(/its login has failed.*exit 1$/s);
+    const unguarded = {
+      ...files(''),
+      'web.sh': `env -u PGOPTIONS -u PGDATESTYLE psql -X ${url}/shop -c 'select pg_sleep(600)'`,
+    };
     const output = await test(unguarded, 'echo ran', off);
     expect(output).toMatch(/task has reached localhost:\d+ \(DATABASE_URL\).*reaches-development[\s\S]*exit 1$/s);
     expect(output).not.toMatch(/^ran/m);

@@ -22,7 +22,7 @@ it.each([
   ['DB_NAME', 'shop', []],
   ['DB_PASSWORD', 'secret:1234', []],
 ])('%s=%s names the servers %j', (variable, value, hosts) => {
-  const planned = { entries: [], specs: [], all: [], application: null };
+  const planned = { entries: [], specs: [], all: [] };
   const plan = {
     options: defaultOptions,
     environment: { [variable]: value },

@@ -1,7 +1,7 @@
 /** PostgreSQL, of which a test gets a copy. Pure. */
 import { postgresFolders, postgresSocket } from '../../../supervisor/services/connection-string.ts';
 import type { ServerKind } from '../kind.ts';
-import { guardOption, guardSetting, sslRequest } from './wire.ts';
+import { guardOption, guardWord, sslRequest } from './wire.ts';
 
 export const postgres: ServerKind = {
   scheme: 'postgres',
@@ -20,10 +20,12 @@ export const postgres: ServerKind = {
   defaults: {
     portVariable: 'PGPORT',
     variablesFor: ({ host, port }) => ({ PGHOST: host, PGPORT: String(port) }),
-    guardIn: ({ PGOPTIONS = '' }) => ({
+    guardIn: ({ PGOPTIONS = '', PGDATESTYLE = guardWord }) => ({
       PGOPTIONS: PGOPTIONS.includes(guardOption) ? PGOPTIONS : `${PGOPTIONS} ${guardOption}`.trim(),
+      // A client's own `options` replace PGOPTIONS, whereas libpq sends these two in any case.
+      [PGDATESTYLE === guardWord ? 'PGDATESTYLE' : 'PGGEQO']: guardWord,
     }),
-    guardWord: guardSetting,
+    signsOfMiss: ({ port }) => [`"${guardWord}"`, `${postgresSocket('', port)}"`],
     remedy:
       'remove the port and the folder of the socket from its settings, so that it takes PGHOST and PGPORT, or let it take its address from a variable',
   },

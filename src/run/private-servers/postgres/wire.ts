@@ -4,9 +4,9 @@ export const requestCodes = { cancel: 80_877_102, ssl: 80_877_103, gss: 80_877_1
 export const sslRequest = message('', int32(requestCodes.ssl));
 export const authenticationCodes = { ok: 0, password: 3 } as const;
 
-/** No server knows this setting. So development refuses a login that has it in PGOPTIONS, whereas the frontend removes it. */
-export const guardSetting = 'clusterctl_test_must_use_pghost_and_pgport';
-export const guardOption = `-c ${guardSetting}=on`;
+/** It is neither a setting nor a value. So development refuses a login that has it in either place, whereas the frontend removes it. */
+export const guardWord = 'clusterctl_test_must_use_pghost_and_pgport';
+export const guardOption = `-c ${guardWord}=on`;
 
 export interface Startup {
   readonly user: string;
@@ -46,7 +46,7 @@ export function fatalError({ code, message: text }: ServerError): Buffer {
 /** `body` begins with the version of the protocol. */
 export function parseStartup(body: Buffer): Startup {
   const pairs = [...body.toString('latin1', 4).matchAll(/([^\0]+)\0([^\0]*)\0/g)];
-  const fields = new Map(pairs.map(([, name = '', value = '']) => [name, value]));
+  const fields = new Map(pairs.flatMap(([, name = '', value = '']) => (value === guardWord ? [] : [[name, value]])));
   const text = (name: string): string => Buffer.from(fields.get(name) ?? '', 'latin1').toString();
   const options = fields.get('options');
   if (options !== undefined) fields.set('options', options.replaceAll(guardOption, ''));
