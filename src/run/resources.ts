@@ -65,7 +65,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     sockets: tap?.redirectsSockets === true,
   };
   privateServers.setLinks(coverage, relay);
-  proxy.judgeCall = (caller, target) => privateServers.judgeCall(caller, target);
+  proxy.judgeCall = (caller, target) => privateServers.router.judgeCall(caller, target);
   // In a run for a program, a member may be changed to the bundled etcd later.
   const admin = etcds.haveBundled || options.isIsolated ? adminFolder(report) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, proxy);

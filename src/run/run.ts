@@ -201,7 +201,7 @@ export class Run {
     this.calls = new CallWatch(resources.sharing.copies, {
       processes: () => this.supervisor.processes,
       services: () => resources.services.declared,
-      privateServers: resources.privateServers,
+      router: resources.privateServers.router,
       calls: async () => [...(await this.#tappedCalls()), ...(await openCalls(this.supervisor.processes))],
     });
     if (resources.tap?.folder) this.supervisor.ownFolders([resources.tap.folder]);
@@ -214,7 +214,7 @@ export class Run {
       ownFolder: (folder) => this.supervisor.ownFolders([folder]),
     });
     resources.privateFiles.attach((folder) => this.supervisor.ownFolders([folder]));
-    if (resources.privateServers.needsWatch)
+    if (resources.privateServers.router.needsWatch)
       this.listen((name, block) => resources.privateServers.readOutput(name, block), this.ending);
     resources.services.onChanged = () => this.#servicesChanged();
     this.supervisor.servicesChanged(resources.services.facts);

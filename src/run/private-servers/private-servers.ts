@@ -1,30 +1,16 @@
-/**
- * Keeps a test of an application from the servers outside it. Every run has this, so no entry point can leave it out. Under `start`, and
- * beside only etcd, it does nothing.
- *
- * Each call is judged when it is made (`decision.ts`): by the tap, or without it by a preloaded file or by the stand-in that a variable names.
- */
-import { existsSync } from 'node:fs';
-import { dirname } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { isQualifier } from '../../base/notice.ts';
 import { endedText, type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { system } from '../../base/system/system.ts';
 import type { Relay } from '../../faults/links/relay.ts';
-import type { CallVerdict } from '../../faults/proxy/tap/call-judge.ts';
-import { realPath } from '../../supervisor/control/path.ts';
-import { type Address, type Participant, unrelayedCaller } from '../../supervisor/participant.ts';
-import type { Target } from '../../supervisor/ports/quiet-check.ts';
-import type { SupervisedProcess } from '../../supervisor/process/process.ts';
+import { type Address, unrelayedCaller } from '../../supervisor/participant.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { movedAddress, movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
 import { isOfThisMachine } from '../../supervisor/services/network.ts';
-import { hasAddress, type Service } from '../../supervisor/services/service.ts';
-import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
+import type { Service } from '../../supervisor/services/service.ts';
 import type { EntryMove } from '../frameworks/moved-ports.ts';
-import { namesByPid, openCalls } from '../outside-calls.ts';
+import { namesByPid } from '../outside-calls.ts';
 import type { RunPlan } from '../plan.ts';
 import type { Report } from '../report.ts';
 import { addressedText } from '../sharing/address-rules.ts';
@@ -32,7 +18,7 @@ import { sharesAllData } from '../sharing/consent.ts';
 import type { DevelopmentCopies } from '../sharing/development-copies.ts';
 import { testsApplication } from '../tests-application.ts';
 import { portVariablesOf } from '../variables.ts';
-import type { Judgement } from './call-guard.ts';
+import { CallRouter, type GuardedRun } from './call-router.ts';
 import { type DumpHandover, dumpHandover } from './dumps.ts';
 import { implicitService } from './implicit-services.ts';
 import { type Leading, ledVariables, noLeading } from './leading.ts';
@@ -40,37 +26,21 @@ import { Listeners } from './listeners.ts';
 import { describeServer, namedServers, searchedEnvironments, variablesOf } from './named-servers.ts';
 import { configuredHosts } from './other-hosts.ts';
 import { Preloads } from './preloads.ts';
-import { missedCall, noPrivateServer, notCopied, otherHostsRefusal, refusedCall } from './refusals.ts';
+import { noPrivateServer, otherHostsRefusal } from './refusals.ts';
 import { Replacements, type TapCoverage } from './replacements.ts';
 import { StandIns } from './stand-ins.ts';
-import type { Substitute, SubstituteContext } from './substitutes.ts';
-
-/** The run of the test, which exists only after the variables of its processes. */
-export interface GuardedRun {
-  processes(): readonly SupervisedProcess[];
-  participants(): readonly Participant[];
-  /** Returns the refusal of a call if `start` runs one of the test's entries at this port, or else null. */
-  copyText(caller: string, port: number): string | null;
-  /** Resolves when the run has the current result of `services`. */
-  publishServices(): Promise<void>;
-  /** Has a folder removed even if this process is killed. */
-  ownFolder(folder: string): void;
-}
 
 /** Who runs a program beside the processes: the command of `test`, any other command, or the user of the library. */
 export type CommandRole = 'test' | 'step' | 'library';
 
-/** The caller of a stand-in whose connection has not been found among those of the processes. */
-const unknownProcess = 'a program of the test';
 const noTap: TapCoverage = { processes: false, commands: false, sockets: false };
 
 export class PrivateServers {
   /** The processes that do not have the port in their command. Set this before `provide`. */
   entryMoves: readonly EntryMove[] = [];
+  readonly router: CallRouter;
   readonly #report: Report;
   readonly #standIns = new StandIns();
-  /** The final verdicts for programs without the tap, which keeps its own. */
-  readonly #verdicts = new Map<string, CallVerdict>();
   readonly #reported = new Set<string>();
   #plan: RunPlan | null = null;
   #run: GuardedRun | null = null;
@@ -83,6 +53,15 @@ export class PrivateServers {
 
   constructor(report: Report) {
     this.#report = report;
+    this.router = new CallRouter({
+      standIns: this.#standIns,
+      replacements: () => this.#replacements,
+      run: () => this.#run,
+      isTapped: () => this.#tap.processes,
+      entryAt: (address) => this.#entryAt(address),
+      services: () => this.services(true),
+      report: (item) => this.#reportOnce(item),
+    });
   }
 
   /** Whether the calls of this plan's processes need verdicts. */
@@ -103,7 +82,7 @@ export class PrivateServers {
       plan: () => this.#plan ?? plan,
       relay: () => this.#relay,
       publishServices: async () => this.#run?.publishServices(),
-      judge: (substitute) => this.#judgeConnection(substitute),
+      judge: (substitute) => this.router.judgeConnection(substitute),
     });
   }
 
@@ -122,11 +101,6 @@ export class PrivateServers {
     return this.#replacements !== null && (this.#replacements.hasStore || this.entryMoves.length > 0);
   }
 
-  /** Whether only a look at its connections can show that a process has reached an outside server. */
-  get needsWatch(): boolean {
-    return this.#replacements !== null && !this.#tap.processes;
-  }
-
   /** Whether a client waits for a copy. */
   get isAwaited(): boolean {
     return this.#replacements?.substitutes.isAwaited === true;
@@ -141,7 +115,7 @@ export class PrivateServers {
   async provide(plan: RunPlan, onlyDumps = false): Promise<Result<void, string>> {
     this.#plan = plan;
     if (!testsApplication(plan)) return ok(undefined);
-    this.#verdicts.clear();
+    this.router.forgetVerdicts();
     const named = namedServers(plan).filter(({ address }) => address === null || this.#entryAt(address) === undefined);
     const hosts = await configuredHosts(plan, named);
     const replacements = this.#replacements;
@@ -167,7 +141,9 @@ export class PrivateServers {
       library: plan.options.callerPid === undefined ? noLeading : await leadingOf(false, false),
     };
     if (!this.#tap.processes || (!isTapped && this.guardsCommands))
-      this.#preloads ??= await Preloads.open(this.#standIns, (caller, target) => this.#judgePreloaded(caller, target));
+      this.#preloads ??= await Preloads.open(this.#standIns, (caller, target) =>
+        this.router.judgePreloaded(caller, target),
+      );
     return ok(undefined);
   }
 
@@ -242,54 +218,6 @@ export class PrivateServers {
     };
   }
 
-  /** Decides where a call goes. It ends the test if it refuses the call for a running server. Never rejects. */
-  async judgeCall(caller: string, target: Target): Promise<CallVerdict> {
-    const substitutes = this.#replacements?.substitutes;
-    if (substitutes === undefined) return { type: 'direct' };
-    const moved = 'path' in target ? undefined : this.#entryAt(target);
-    if (moved !== undefined) {
-      const service = this.services(true).find((one) => hasAddress(one, moved.to))?.name ?? moved.name;
-      return { type: 'port', port: moved.to.port, service: this.#tap.processes && service !== caller ? service : null };
-    }
-    try {
-      let substitute = this.#standInAt(target);
-      if (substitute === undefined) {
-        const judgement = await this.#judge(caller, target);
-        if (judgement === null || judgement.decision === 'direct') return { type: 'direct' };
-        if (judgement.decision === 'refused') this.#refuse(caller, judgement);
-        if (judgement.decision !== 'private') return { type: 'refuse' };
-        const count = substitutes.all.length;
-        substitute = await substitutes.open(judgement.server, judgement.kind);
-        if (substitutes.all.length > count) await this.#run?.publishServices();
-      }
-      if ('path' in target) return { type: 'path', path: await substitutes.pathFor(substitute, caller) };
-      if (this.#tap.processes)
-        return { type: 'port', port: substitute.address.port, service: substitutes.serviceOf(substitute) };
-      return { type: 'port', port: (await substitutes.addressFor(substitute, caller)).port, service: null };
-    } catch {
-      // The test is ending.
-      return { type: 'refuse' };
-    }
-  }
-
-  /** Call this for a connection that a process has open. It ends the test if that has gone to an outside server. */
-  async judgeOpenCall({ caller, host, port }: OutsideCall): Promise<void> {
-    if (
-      !this.needsWatch ||
-      !(isLocalhost(host) || isOfThisMachine(host)) ||
-      this.#standInAt({ host, port }) !== undefined
-    )
-      return;
-    const key = JSON.stringify([caller, { host, port }]);
-    const judgement = this.#verdicts.get(key)?.type === 'direct' ? null : await this.#judge(caller, { host, port });
-    if (judgement === null || judgement.decision === 'direct') return void this.#verdicts.set(key, { type: 'direct' });
-    const { server, kind } = judgement;
-    const variables = variablesOf(server).join(' or ') || 'a variable';
-    const remedy =
-      kind === undefined ? notCopied : (kind.defaults?.remedy ?? `let it take the address from ${variables}`);
-    this.#reportOnce(missedCall(caller, server, remedy));
-  }
-
   /** Call this with the output of a process. It ends the test if a client has not followed the variables. */
   readOutput(name: string, output: Buffer): void {
     for (const { server, kind, address } of this.#replacements?.substitutes.all ?? [])
@@ -359,57 +287,6 @@ export class PrivateServers {
     );
     const lacking = ofFiles.filter(([name]) => env[name] === undefined).toReversed();
     return { ...Object.fromEntries(lacking), ...this.#variablesIn(env, leading) };
-  }
-
-  /** A client with a fixed folder for its socket and our port looks for a socket that does not exist. */
-  #standInAt(target: Target): Substitute | undefined {
-    return this.#replacements?.substitutes.all.find(({ address, kind }) =>
-      'path' in target
-        ? kind?.portOfSocket(target.path) === address.port && !existsSync(target.path)
-        : target.port === address.port && isLocalhost(target.host),
-    );
-  }
-
-  /** Resolves to null for an address of the run, which includes the members of a cluster that runs elsewhere. */
-  async #judge(caller: string, target: Target): Promise<Judgement | null> {
-    const run = this.#run;
-    const isOfRun =
-      'path' in target
-        ? dirname(target.path) === this.#standIns.createdFolder
-        : run?.participants().some((participant) => participant.isService !== true && hasAddress(participant, target));
-    if (isOfRun === true || this.#replacements === null) return null;
-    return this.#replacements.guard.judge(target, {
-      isCommand: run?.processes().some(({ spec }) => spec.name === caller) === false && caller !== unknownProcess,
-      hasDevelopmentCopyAt: (port) => run?.copyText(caller, port) != null,
-    });
-  }
-
-  async #judgePreloaded(caller: string, target: Target): Promise<CallVerdict> {
-    const key = JSON.stringify([caller, target]);
-    const verdict = this.#verdicts.get(key) ?? (await this.judgeCall(caller, target));
-    // Where nothing listens yet, a server of development may come up.
-    const isFinal =
-      verdict.type === 'direct'
-        ? !('path' in target) && (await system.listening([target.port])).length > 0
-        : verdict.type !== 'refuse';
-    if (isFinal) this.#verdicts.set(key, verdict);
-    return verdict;
-  }
-
-  async #judgeConnection({ server, address }: Substitute): ReturnType<SubstituteContext['judge']> {
-    const calls = await openCalls(this.#run?.processes() ?? []);
-    const caller = calls.find(({ port }) => port === address.port)?.caller ?? unknownProcess;
-    const judgement = await this.#judge(caller, server.address ?? { path: realPath(server.sockets[0] ?? '') });
-    if (judgement?.decision === 'refused') this.#refuse(caller, { ...judgement, server });
-    if (judgement === null || judgement.decision === 'direct') return 'direct';
-    return judgement.decision === 'private' ? (judgement.kind ?? null) : null;
-  }
-
-  #refuse(caller: string, { server, ownership }: Judgement): void {
-    const ofCopy = server.address === null ? null : (this.#run?.copyText(caller, server.address.port) ?? null);
-    this.#reportOnce(
-      ofCopy === null ? refusedCall(caller, server, ownership === 'start') : qualifier('reaches-development', ofCopy),
-    );
   }
 
   #reportOnce(item: Qualifier): void {

@@ -11,7 +11,7 @@ import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { isOfThisMachine } from '../../supervisor/services/network.ts';
 import { hasAddress, type Service, variablesWith } from '../../supervisor/services/service.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
-import type { PrivateServers } from '../private-servers/private-servers.ts';
+import type { CallRouter } from '../private-servers/call-router.ts';
 import { addressedText, type CopyPort, portsNamedBy, reachedText } from './address-rules.ts';
 import type { DevelopmentCopies } from './development-copies.ts';
 
@@ -19,7 +19,7 @@ const intervalMs = 1_000;
 
 export interface WatchedCallers {
   processes(): readonly SupervisedProcess[];
-  readonly privateServers: Pick<PrivateServers, 'needsWatch' | 'judgeOpenCall'>;
+  readonly router: Pick<CallRouter, 'needsWatch' | 'judgeOpenCall'>;
   /** The user has chosen the addresses of these. */
   services(): readonly Service[];
   /** Resolves to the connections that are open now, and to all earlier ones that are known. */
@@ -55,7 +55,7 @@ export class CallWatch {
     if (!this.#hasWork || this.#closed.signal.aborted) return;
     for (const call of await this.#looks.run(() => this.#run.calls().catch(() => []))) {
       const text = isLocalhost(call.host) || isOfThisMachine(call.host) ? this.copyText(call.caller, call.port) : null;
-      if (text === null) await this.#run.privateServers.judgeOpenCall(call);
+      if (text === null) await this.#run.router.judgeOpenCall(call);
       else this.#onReached(text);
     }
   }
@@ -92,7 +92,7 @@ export class CallWatch {
   }
 
   get #hasWork(): boolean {
-    return this.#ports.length > 0 || this.#run.privateServers.needsWatch;
+    return this.#ports.length > 0 || this.#run.router.needsWatch;
   }
 
   async #watch(): Promise<void> {

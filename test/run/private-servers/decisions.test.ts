@@ -88,7 +88,7 @@ async function provide(project: Project) {
     plan: plan.value,
     notices,
     refusal: provided.ok ? null : notices.join('\n'),
-    call: () => servers.judgeCall('web', { host: '127.0.0.1', port: up }),
+    call: () => servers.router.judgeCall('web', { host: '127.0.0.1', port: up }),
   };
 }
 
@@ -241,4 +241,12 @@ it.for<[Partial<CallFacts>, ServerClass, string]>([
 ])('%j with a server of the class %s is %s', async ([facts, serverClass, decision]) => {
   const usual = { ownership: 'outside', isStoreAddress: false, isCommand: false, isDevelopmentCopy: false } as const;
   expect(await decide({ ...usual, ...facts, classify: async () => serverClass })).toBe(decision);
+});
+
+it('without the tap, a call to a port that was down is judged again once a server of development listens there', async () => {
+  const { servers, down } = await provide({ hasTap: false });
+  const call = () => servers.router.judgePreloaded('web', { host: '127.0.0.1', port: down });
+  expect(await call()).toEqual({ type: 'direct' });
+  vi.mocked(Listeners.prototype.ownershipOf).mockResolvedValue('outside');
+  expect(await call()).toEqual({ type: 'refuse' });
 });
