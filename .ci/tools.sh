@@ -40,6 +40,8 @@ tools() {
   # Private servers are compared with the oldest PostgreSQL too, and tried with these clients and neighbours.
   conda oldest-postgres postgresql=13 || return
   apt ruby-activerecord ruby-pg ruby-sidekiq python3-django python3-psycopg2 python3-celery php-cli php-pgsql libpostgresql-jdbc-java pgbouncer locales || return
+  apt mariadb-server ruby-mysql2 python3-mysqldb python3-pymysql php-mysql libmariadb-java || return
+  conda mysql mysql-server=8.4 mysql-client=8.4 || return
   # Tests run the projects that the generators of Rails and Django write.
   apt ruby-rails bundler puma ruby-sqlite3 || return
   localedef -i en_GB -f UTF-8 en_GB.UTF-8 && go build -C test/interop/private-servers/pgx -o "$programs/pgx/pgx" . || return

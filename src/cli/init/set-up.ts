@@ -8,8 +8,8 @@ import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { ok, type Result } from '../../base/result.ts';
 import type { ConfiguredServers } from '../../run/frameworks/configured-servers.ts';
-import { djangoServers } from '../../run/frameworks/django.ts';
-import { railsServers } from '../../run/frameworks/rails.ts';
+import { djangoFile, djangoServers } from '../../run/frameworks/django.ts';
+import { railsFile, railsServers } from '../../run/frameworks/rails.ts';
 import { defaultOptions, defaultProcfile } from '../../run/options.ts';
 import { configFile } from '../../run/read-config.ts';
 import { configJsonSchema, parseConfig } from '../../supervisor/config/parse.ts';
@@ -124,16 +124,16 @@ function configuredServers({ processes }: Stack, env: EnvironmentVariables): Con
   const found: ConfiguredServers[] = [];
   const folders = new Set(['.', ...processes.map(({ settings }) => join(settings.cwd ?? '.'))]);
   for (const folder of folders) {
-    const file = join(folder, 'config/database.yml');
+    const file = join(folder, railsFile);
     // In Rails, DATABASE_URL overrides the file.
     if (existsSync(file) && !env['DATABASE_URL']) found.push(railsServers(file, readIfThere(file), env));
   }
   if (processes.some(({ command }) => /\bsidekiq\b/.test(command)) && !env['REDIS_PORT'] && !env['REDIS_HOST'])
     found.push({ urls: ['redis://localhost'], notes: [] });
   for (const folder of folders) {
-    const [, module] = /DJANGO_SETTINGS_MODULE["'],\s*["']([\w.]+)/.exec(readIfThere(join(folder, 'manage.py'))) ?? [];
-    if (module === undefined) continue;
-    const file = join(folder, `${module.replaceAll('.', '/')}.py`);
+    const settings = djangoFile(readIfThere(join(folder, 'manage.py')));
+    if (settings === null) continue;
+    const file = join(folder, settings);
     found.push(djangoServers(file, readIfThere(file), env));
   }
   return { urls: found.flatMap(({ urls }) => urls), notes: found.flatMap(({ notes }) => notes) };

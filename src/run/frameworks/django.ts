@@ -1,7 +1,7 @@
 /** What clusterctl knows of Django. hooks/sitecustomize.py moves its SQLite databases and uploads. Pure. */
 import { delimiter } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { type ConfiguredServers, databaseServer, evaluate } from './configured-servers.ts';
+import { type ConfiguredServers, type DatabaseSettings, databaseServer, evaluate } from './configured-servers.ts';
 import type { Framework } from './framework.ts';
 
 export const django: Framework = {
@@ -16,14 +16,35 @@ export function keepsNoConnection(command: string): boolean {
   return /\srunserver(?:_plus)?\b/.test(command) && !/\s--nothreading\b/.test(command);
 }
 
+/** Returns the path of the settings module that a `manage.py` names, relative to that file. */
+export function djangoFile(manage: string): string | null {
+  const [, module] = /DJANGO_SETTINGS_MODULE["'],\s*["']([\w.]+)/.exec(manage) ?? [];
+  return module === undefined ? null : `${module.replaceAll('.', '/')}.py`;
+}
+
 /** Reads the first entry of the last DATABASES, and the URLs of databases, caches and brokers, from a settings module. */
 export function djangoServers(file: string, content: string, env: EnvironmentVariables): ConfiguredServers {
-  const code = content.replace(/(?:^|[ \t])#.*/gm, '');
-  const assignments = code.matchAll(/^DATABASES\s*=\s*\{\s*["']\w+["']\s*:\s*\{((?:[^{}]|\{[^{}]*\})*)\}/gm);
-  const [, entry = ''] = [...assignments].at(-1) ?? [];
-  const setting = (key: string) =>
-    evaluate(new RegExp(`["']${key}["']\\s*:((?:[^,(]|\\([^)]*\\))*)`).exec(entry)?.[1] ?? "''", env);
-  const database = databaseServer(file, { adapter: setting('ENGINE'), host: setting('HOST'), port: setting('PORT') });
-  const urls = code.match(/(?<=["'])(?:postgres(?:ql)?|mysql|rediss?|amqp):\/\/[^"'\s{%]+(?=["'])/g) ?? [];
+  const database = databaseServer(file, djangoDatabases(content, env)[0] ?? {});
+  const urls =
+    withoutComments(content).match(/(?<=["'])(?:postgres(?:ql)?|mysql|rediss?|amqp):\/\/[^"'\s{%]+(?=["'])/g) ?? [];
   return { urls: [...database.urls, ...urls], notes: database.notes };
+}
+
+/** Reads the entries of the last DATABASES, up to the first that is no dictionary. */
+export function djangoDatabases(content: string, env: EnvironmentVariables): readonly DatabaseSettings[] {
+  const [, rest = ''] =
+    [...withoutComments(content).matchAll(/^DATABASES\s*=\s*\{(?=(\s*["']\w+["']\s*:\s*\{.*))/gms)].at(-1) ?? [];
+  return [...rest.matchAll(/[\s,]*["']\w+["']\s*:\s*\{((?:[^{}]|\{[^{}]*\})*)\}/gy)].map(([, entry = '']) => {
+    const setting = (key: string): string =>
+      evaluate(
+        new RegExp(`["']${key}["']\\s*:(\\s*(?:'[^']*'|"[^"]*")?(?:[^,(]|\\([^)]*\\))*)`).exec(entry)?.[1] ?? "''",
+        env,
+      );
+    const [adapter, host, port] = [setting('ENGINE'), setting('HOST'), setting('PORT')];
+    return { adapter, host, port, username: setting('USER'), password: setting('PASSWORD'), database: setting('NAME') };
+  });
+}
+
+function withoutComments(content: string): string {
+  return content.replace(/(?:^|[ \t])#.*/gm, '');
 }

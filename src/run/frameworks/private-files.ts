@@ -16,7 +16,7 @@ import { qualifier } from '../../base/qualifier.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { resolveLinks } from '../../faults/disk/folder.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import { namesIn, readIfThere } from '../../supervisor/small-files.ts';
+import { readIfThere } from '../../supervisor/small-files.ts';
 import { type RunOptions, stateDirOf } from '../options.ts';
 import { StandIns } from '../private-servers/stand-ins.ts';
 import { programsFolder } from '../programs.ts';
@@ -27,6 +27,7 @@ import { hasContent, isSqlite, isWritable, namedPaths, withMovedPaths } from '..
 import { copiesFolder, copyData, copyPathOf, type DataKind } from './copies.ts';
 import { django } from './django.ts';
 import type { Framework, Loader } from './framework.ts';
+import { projectRoots } from './project-roots.ts';
 import { rails } from './rails.ts';
 import { withEmptyFolder } from './redis.ts';
 
@@ -82,8 +83,7 @@ export class PrivateFiles {
     }
     this.#defaults = Object.assign({}, ...own.toReversed().map(({ env, cwd }) => this.#movedIn(env, cwd)));
 
-    const folders = [...new Set(own.map(({ cwd }) => cwd))];
-    const roots = folders.flatMap((folder) => [folder, ...namesIn(folder).map((name) => join(folder, name))]);
+    const roots = projectRoots(own.map(({ cwd }) => cwd));
     this.#frameworks = [rails, django].filter(
       ({ marker, commands }) =>
         own.some(({ command }) => commands.test(command)) || roots.some((root) => existsSync(join(root, marker))),

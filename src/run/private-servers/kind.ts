@@ -11,7 +11,7 @@ export interface ServerKind {
   readonly scheme: string;
   /** The names of its products. */
   readonly titles: readonly string[];
-  /** A request that changes nothing, and the beginning of the response in Latin-1. */
+  /** A request that changes nothing, and the beginning of the response in Latin-1. The request is empty if the server speaks first. */
   readonly probe: { readonly request: Buffer; readonly response: RegExp };
   /** Returns why this connection string cannot lead to a private server, with the remedy, or null. */
   refusalOf(text: string): string | null;
@@ -31,13 +31,22 @@ export interface ClientDefaults {
   /** The variable from which clients take the port. */
   readonly portVariable: string;
   /** Returns the variables that lead a client without an address of its own there. */
-  variablesFor(address: Address): Readonly<Record<string, string>>;
+  variablesFor(standIn: StandIn, env: EnvironmentVariables): Readonly<Record<string, string>>;
+  /** Returns the option files to which those variables lead, by their names. Present if its clients need `StandIn.socket`. */
+  filesFor?(address: Address, socket: string): Readonly<Record<string, string>>;
   /** Returns the variables with which development refuses a login that the private server accepts. */
-  guardIn(env: EnvironmentVariables): Readonly<Record<string, string>>;
+  guardIn?(env: EnvironmentVariables): Readonly<Record<string, string>>;
   /** Returns parts of the errors of a client that has missed this stand-in: at development, or at a socket that does not exist. */
   signsOfMiss(standIn: Address): readonly string[];
   /** The change that makes a client follow the variables. */
   readonly remedy: string;
+}
+
+/** Where one program finds a private server. */
+export interface StandIn {
+  readonly address: Address;
+  /** A unix socket, and the folder with the result of `filesFor`. */
+  readonly socket: { readonly path: string; readonly files: string } | null;
 }
 
 export interface ServerImplementation {
@@ -67,6 +76,8 @@ export interface Logins {
   /** That of the keys `user` and `password`. Null if the service has neither. */
   readonly ofService: Login | null;
   readonly ofUrls: readonly Login[];
+  /** Those of variables such as DB_USER, and of the files of frameworks. They may be meant for another server. */
+  readonly ofSettings: readonly Login[];
   /** The key `databases`. */
   readonly databases: readonly string[] | null;
   /** Those that clients have presented, and that development has accepted. */
@@ -93,6 +104,8 @@ export interface Dump {
   readonly bytes: number;
   /** The login with which the frontend changes the private server, if it needs one. */
   readonly admin: Pick<Login, 'user' | 'password'> | null;
+  /** Present if the server has no TCP port, because only processes of the test may use it. */
+  readonly hasOnlySocket?: true;
   /** What could not be read, and may change a verdict. */
   readonly unread: readonly string[];
 }
@@ -118,6 +131,8 @@ export interface FrontendServer {
 export interface Client {
   /** It is paused, and allows half-open connections. */
   readonly socket: Socket;
+  /** Resolves to whether it has called a unix socket, which only this user can reach. */
+  hasCalledSocket(): Promise<boolean>;
   /** Resolves to whether it is a process of the test that runs as this user. That may take tens of milliseconds. */
   isKnown(): Promise<boolean>;
   /** The same, if it has called a unix socket, or if the variables of the test may have led it away from one. */

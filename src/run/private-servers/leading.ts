@@ -1,9 +1,8 @@
 /** Leads programs to the stand-ins by their variables, as far as the tap does not. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import type { Address } from '../../supervisor/participant.ts';
 import { type Move, movedVariables, type SocketMove } from '../../supervisor/services/moved-addresses.ts';
 import type { ServiceVariables } from '../../supervisor/services/service.ts';
-import type { ClientDefaults } from './kind.ts';
+import type { ClientDefaults, StandIn } from './kind.ts';
 
 /** Where one program finds the stand-ins. */
 export interface Leading {
@@ -12,7 +11,7 @@ export interface Leading {
   /** For the clients that have no address of their own. */
   readonly defaults: readonly {
     readonly clients: ClientDefaults;
-    readonly address: Address;
+    readonly standIn: StandIn;
     readonly isGuarded: boolean;
   }[];
 }
@@ -26,12 +25,12 @@ export function ledVariables(
   services: readonly ServiceVariables[],
 ): Readonly<Record<string, string>> {
   const moved = movedVariables(env, moves, services, socketMoves);
-  const ofDefaults = defaults.map(({ clients, address, isGuarded }) => {
+  const ofDefaults = defaults.map(({ clients, standIn, isGuarded }) => {
     const { portVariable } = clients;
     // An entry may have the port of another server there, which need not be outside the test.
     if (env[portVariable] && moved[portVariable] === undefined) return {};
-    const port = Number(moved[portVariable] ?? address.port);
-    return { ...(isGuarded && clients.guardIn(env)), ...clients.variablesFor({ ...address, port }) };
+    const address = { ...standIn.address, port: Number(moved[portVariable] ?? standIn.address.port) };
+    return { ...(isGuarded && clients.guardIn?.(env)), ...clients.variablesFor({ ...standIn, address }, env) };
   });
   return Object.assign({}, moved, ...ofDefaults);
 }

@@ -3,13 +3,16 @@ import { unescape as decodePercents } from 'node:querystring';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { schemeOf } from '../../supervisor/services/connection-string.ts';
+import { protocolOfScheme, protocolsOfVariable } from '../../supervisor/services/protocols.ts';
 import type { Login, Logins } from './kind.ts';
 import type { OutsideServer } from './named-servers.ts';
 
 /** `environments` have the variables to which `user` and `password` may refer. Fails if such a variable is not set. */
 export function loginsOf(
   { service, mentions }: OutsideServer,
+  scheme: string,
   environments: readonly EnvironmentVariables[],
+  ofFrameworks: readonly Login[],
 ): Result<Logins, string> {
   const login = { user: '', password: '', database: '' };
   for (const key of ['user', 'password'] as const) {
@@ -29,14 +32,40 @@ export function loginsOf(
   return ok({
     ofService: isGiven ? { ...login, user, password: password ?? '' } : null,
     ofUrls,
+    ofSettings: [
+      ...[...environments, service?.fileValues ?? {}].flatMap((env) => separateLogins(env, scheme)),
+      ...ofFrameworks.map(({ user, password, database }) => ({ user, password, database })),
+    ],
     databases: service?.databases ?? null,
     observed: [],
     environment: environments[0] ?? {},
   });
 }
 
-/** Reads a URL, or the keywords of libpq or ADO.NET. */
+/** `login` is a noun with its article. */
+export function serviceRemedy(login: string): string {
+  return `declare it as a service in clusterctl.yaml, with the user and password of ${login}`;
+}
+
+/** Reads variables such as DB_USER and DB_PASSWORD, if their prefix is that of this kind of store, or of a variable with its URL. */
+function separateLogins(env: EnvironmentVariables, scheme: string): readonly Login[] {
+  const protocol = protocolOfScheme(scheme);
+  const prefixes = Object.keys(env).flatMap((name) => /^(.+?)(?:USER|USERNAME)$/.exec(name)?.[1] ?? []);
+  return prefixes.flatMap((prefix) => {
+    const value = (...suffixes: readonly string[]): string =>
+      suffixes.map((suffix) => env[prefix + suffix]).find(Boolean) ?? '';
+    const isOfKind =
+      protocolsOfVariable(`${prefix}HOST`).some((likely) => likely === protocol) ||
+      protocolOfScheme(schemeOf(value('URL', 'URI')) ?? '') === protocol;
+    const login = { user: value('USER', 'USERNAME'), password: value('PASSWORD', 'PASS', 'PWD') };
+    return isOfKind && login.user !== '' ? { ...login, database: value('DATABASE', 'NAME', 'DB') } : [];
+  });
+}
+
+/** Reads a URL, `USER:PASSWORD@tcp(HOST)/DATABASE`, or the keywords of libpq or ADO.NET. */
 export function loginIn(text: string): Login {
+  const dsn = /^([^:@]*)(?::(.*))?@(?:tcp|unix)\([^()]*\)\/([^?]*)/s.exec(text);
+  if (dsn !== null) return { user: dsn[1] ?? '', password: dsn[2] ?? '', database: dsn[3] ?? '' };
   if (schemeOf(text) === null) {
     const keyword = (names: string): string => {
       const found = new RegExp(`(?:^|[\\s;:])(?:${names})=(?:'([^']*)'|([^\\s;]*))`, 'i').exec(text);

@@ -7,7 +7,7 @@ import { firstResponse } from './sockets.ts';
 /** A server of another kind may never respond. */
 const probeTimeoutMs = 1_500;
 
-/** Resolves to the protocol of a server by its responses, if it is that of a private server, of MySQL or of mail. */
+/** Resolves to the protocol of a server by its responses, if it is that of a private server or of mail. */
 export async function probeProtocol(target: Target): Promise<Protocol | undefined> {
   const asked = new AbortController();
   const signal = AbortSignal.any([asked.signal, AbortSignal.timeout(probeTimeoutMs)]);
@@ -15,7 +15,6 @@ export async function probeProtocol(target: Target): Promise<Protocol | undefine
     const response = await firstResponse(target, probe.request, signal);
     if (probe.response.test(response)) return protocolOfScheme(scheme);
     if (response.startsWith('220')) return mail;
-    if (response.slice(2, 5) === '\0\0\n') return protocolOfScheme('mysql');
     if (/^(?:HTTP\/|<!DOCTYPE)/i.test(response)) return undefined;
     throw new Error('another kind');
   });

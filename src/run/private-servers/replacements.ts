@@ -9,6 +9,7 @@ import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import type { Move, SocketMove } from '../../supervisor/services/moved-addresses.ts';
 import { isStore, mail, protocolAtPort } from '../../supervisor/services/protocols.ts';
 import { CallGuard, type Judgement } from './call-guard.ts';
+import { configuredDatabases } from './configured-databases.ts';
 import { claimFreePort } from './free-port.ts';
 import type { ServerKind } from './kind.ts';
 import { kindOf, kinds } from './kinds.ts';
@@ -25,6 +26,7 @@ import {
 } from './named-servers.ts';
 import type { RefusedServer } from './refusals.ts';
 import { sharedServers } from './shared-servers.ts';
+import { writeBeside } from './stand-ins.ts';
 import { type Substitute, type SubstituteContext, Substitutes } from './substitutes.ts';
 import {
   defaultPortOf,
@@ -113,6 +115,7 @@ export class Replacements {
       [...this.#replaced.values()].some(({ scope }) => scope !== 'process') ||
       [...oldPorts].some((port) => isStore(protocolAtPort(port))) ||
       storeProcesses().length > 0;
+    if (!tap.processes) refused.push(...(await this.#refusedForFixedAddresses()));
     if (refused.length > 0 || work === 'nothing') return refused;
 
     const prepared = (await Promise.all(added.map((server) => this.#prepare(server, work)))).flat();
@@ -143,19 +146,27 @@ export class Replacements {
         socketMoves.push({ from, to: await this.substitutes.pathFor(substitute, caller) });
     }
 
-    const defaults = kinds.flatMap((kind) => {
+    const defaults = kinds.map(async (kind) => {
       const own = replaced.filter(({ substitute }) => substitute.kind === kind);
       const isDefault = ({ server }: Replacement): boolean => server.address?.port === defaultPortOf(kind, plan);
       // Otherwise a plain `psql` or `dropdb` would find no server at all.
       const isOnlyOne =
         own.length === 1 && ![...this.#replaced.values()].some(isDefault) && !this.#unguarded.includes(kind);
-      const from = (own.find(isDefault) ?? (isOnlyOne ? own[0] : undefined))?.server.address;
-      const address = moves.find((move) => move.from === from)?.to;
-      if (kind.defaults === undefined || address === undefined || runsOwnServer(kind, plan)) return [];
-      for (const { server, substitute } of own) substitute.replacesSocket ||= server.address === from;
-      return { clients: kind.defaults, address, isGuarded: isGuarded && !isTapped && !this.#unguarded.includes(kind) };
+      const { server, substitute } = own.find(isDefault) ?? (isOnlyOne ? own[0] : undefined) ?? {};
+      const address = moves.find((move) => move.from === server?.address)?.to;
+      if (kind.defaults === undefined || address === undefined || substitute === undefined || runsOwnServer(kind, plan))
+        return [];
+      substitute.replacesSocket = true;
+      const { filesFor } = kind.defaults;
+      const path = filesFor === undefined ? '' : await this.substitutes.pathFor(substitute, caller);
+      const socket = filesFor === undefined ? null : { path, files: writeBeside(path, filesFor(address, path)) };
+      return {
+        clients: kind.defaults,
+        standIn: { address, socket },
+        isGuarded: isGuarded && !isTapped && !this.#unguarded.includes(kind),
+      };
     });
-    return { moves, socketMoves, defaults };
+    return { moves, socketMoves, defaults: (await Promise.all(defaults)).flat() };
   }
 
   /** Returns what may explain a failure before the first fault. */
@@ -250,6 +261,23 @@ export class Replacements {
         scope: 'process',
       });
     }
+  }
+
+  /** Without the tap and without a guard, nothing stops a driver in C that takes development's address from a file. */
+  async #refusedForFixedAddresses(): Promise<readonly RefusedServer[]> {
+    const unguarded = kinds.filter(({ defaults }) => defaults !== undefined && defaults.guardIn === undefined);
+    const refused: RefusedServer[] = [];
+    for (const { scheme, file, fixed } of configuredDatabases(this.#context.plan())) {
+      const kind = unguarded.find((own) => own.scheme === scheme);
+      if (kind?.defaults === undefined || fixed === null) continue;
+      if (!('path' in fixed) && !isLocalhost(fixed.host)) continue;
+      const server = 'path' in fixed ? { address: null, sockets: [fixed.path] } : { address: fixed, sockets: [] };
+      const judgement = await this.#judge({ ...server, service: null, mentions: [] });
+      const reason = `${file} has its ${'path' in fixed ? 'socket' : 'port'}, which only the tap can redirect: ${kind.defaults.remedy}`;
+      if (judgement.decision === 'private' && !refused.some((known) => known.reason === reason))
+        refused.push({ server: judgement.server, reason });
+    }
+    return refused;
   }
 
   async #prepare(server: OutsideServer, work: 'dumps' | 'servers'): Promise<readonly RefusedServer[]> {

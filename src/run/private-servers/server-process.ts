@@ -113,7 +113,7 @@ wait $server`;
     child.stdin.destroy();
     return within(ended, stopTimeoutMs);
   };
-  const sent = send(input, child.stdin).catch(() => child.stdin.destroy());
+  const sent = sendInput(input, child.stdin).catch(() => child.stdin.destroy());
   await within(Promise.race([ready, ended]), startTimeoutMs);
   if (!isReady) await stop();
   await sent;
@@ -123,7 +123,7 @@ wait $server`;
 }
 
 /** Reads at explicit positions, because the trials of a search share the descriptor. A read stream would close it on an error. */
-async function send(input: ServerTemplate['input'], sink: Writable): Promise<void> {
+export async function sendInput(input: ServerTemplate['input'], sink: Writable): Promise<void> {
   const write = promisify<Buffer | string, void>(sink.write.bind(sink));
   if (typeof input === 'string') return write(input);
   const buffer = Buffer.allocUnsafe(1024 * 1024);

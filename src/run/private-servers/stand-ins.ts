@@ -1,6 +1,6 @@
 /** The listeners that take the place of outside servers: a port of 127.0.0.1 for each, and unix sockets in a private folder. */
 import { once } from 'node:events';
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Address } from '../../supervisor/participant.ts';
@@ -66,4 +66,13 @@ export class StandIns {
     // A connection that cannot be accepted fails for its client.
     return server.on('error', () => {});
   }
+}
+
+/** Writes files into a folder beside the socket of a stand-in, and returns that folder. */
+export function writeBeside(socket: string, files: Readonly<Record<string, string>>): string {
+  const folder = `${socket}.d`;
+  // Running programs may be reading the files, which would be the same.
+  if (mkdirSync(folder, { recursive: true }) !== undefined)
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  return folder;
 }

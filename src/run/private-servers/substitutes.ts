@@ -1,12 +1,15 @@
 /** What a test gets in place of each outside server: a stand-in, behind which a private server runs if the server's kind has one. */
 import type { Socket } from 'node:net';
+import { finished } from 'node:stream/promises';
 import { qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { within } from '../../base/within.ts';
 import type { Relay } from '../../faults/links/relay.ts';
 import { type Address, unrelayedCaller } from '../../supervisor/participant.ts';
 import type { RunPlan } from '../plan.ts';
 import type { Report } from '../report.ts';
 import type { CallGuard } from './call-guard.ts';
+import { configuredDatabases } from './configured-databases.ts';
 import { implicitName } from './implicit-services.ts';
 import type { ServerKind } from './kind.ts';
 import type { Listeners } from './listeners.ts';
@@ -42,6 +45,12 @@ export interface SubstituteContext {
   judge(substitute: Substitute): Promise<ServerKind | 'direct' | null>;
 }
 
+/** Where a connection to a stand-in comes from. Null if the relay no longer knows. */
+type Origin = 'socket' | { readonly port: number; readonly isRelayed: boolean } | null;
+
+/** How long the check whether a service is up may keep its connection. */
+const checkMsMax = 1_000;
+
 export class Substitutes {
   /** Those whose stand-ins listen. */
   readonly all: Substitute[] = [];
@@ -49,6 +58,8 @@ export class Substitutes {
   readonly #opening = new Map<string, Promise<Substitute>>();
   readonly #servers = new Map<Substitute, PrivateServer>();
   readonly #paths = new Map<string, Promise<string>>();
+  /** The connections in which calls to a unix socket pass the relay. */
+  readonly #relayedSockets = new Set<Socket>();
 
   constructor(context: SubstituteContext) {
     this.#context = context;
@@ -90,11 +101,12 @@ export class Substitutes {
   pathFor(substitute: Substitute, caller: string): Promise<string> {
     const open = async (): Promise<string> => {
       const address = await this.addressFor(substitute, caller);
-      return this.#context.standIns.listenOnPath((socket) =>
-        address === substitute.address
-          ? void this.#serve(substitute, socket, async () => process.pid)
-          : splice(socket, connectTo(address)),
-      );
+      return this.#context.standIns.listenOnPath((socket) => {
+        if (address === substitute.address) return void this.#serve(substitute, socket);
+        const relayed = connectTo(address).once('close', () => this.#relayedSockets.delete(relayed));
+        this.#relayedSockets.add(relayed);
+        splice(socket, relayed);
+      });
     };
     const key = `${substitute.address.port} ${caller}`;
     const path = this.#paths.get(key) ?? open();
@@ -109,7 +121,9 @@ export class Substitutes {
     const { server } = substitute;
     const { guard, plan, report } = this.#context;
     const [refusal] = server.mentions.flatMap(({ text }) => (text === null ? [] : (kind.refusalOf(text) ?? [])));
-    const logins = refusal === undefined ? loginsOf(server, searchedEnvironments(plan())) : err(refusal);
+    if (refusal !== undefined) return err(refusal);
+    const configured = configuredDatabases(plan()).filter(({ scheme }) => scheme === kind.scheme);
+    const logins = loginsOf(server, kind.scheme, searchedEnvironments(plan()), configured);
     if (!logins.ok) return logins;
     const name = describeServer(server);
     const created = new PrivateServer(kind, guard.developmentOf(server, kind), logins.value, {
@@ -127,47 +141,62 @@ export class Substitutes {
   }
 
   async #listen(server: OutsideServer): Promise<Substitute> {
-    const address = await this.#context.standIns.listenOnPort(
-      (socket) => void this.#serve(substitute, socket, () => this.#callerOf(socket, address)),
-    );
+    const address = await this.#context.standIns.listenOnPort((socket) => void this.#serve(substitute, socket));
     const substitute: Substitute = { server, address, kind: undefined, isUsed: false, replacesSocket: false };
     this.all.push(substitute);
     return substitute;
   }
 
   /** The relay is part of this process, so a connection that it has passed on is judged by its origin. */
-  async #callerOf({ remotePort = 0 }: Socket, standIn: Address): Promise<number | null> {
+  async #originOf({ remotePort }: Socket): Promise<Origin> {
+    if (remotePort === undefined) return 'socket';
     const relay = this.#context.relay();
-    const origin = relay === null ? remotePort : await relay.originOf(remotePort);
-    return origin === null
-      ? null
-      : this.#context.listeners.callerAt(origin, origin === remotePort ? standIn.port : null);
+    const port = relay === null ? remotePort : await relay.originOf(remotePort);
+    if ([...this.#relayedSockets].some(({ localPort }) => localPort === port)) return 'socket';
+    return port === null ? null : { port, isRelayed: port !== remotePort };
   }
 
-  /** Resolves when a client uses the server. The check whether a service is up sends nothing, and does not pass the relay. */
-  async #untilUsed(substitute: Substitute, socket: Socket): Promise<void> {
-    const { remotePort = 0 } = socket;
-    const origin = substitute.isUsed ? remotePort : await this.#context.relay()?.originOf(remotePort);
-    if ((origin ?? remotePort) === remotePort) socket.unshift(await readBytes(socket));
+  /** Resolves to the known process that has made a connection. For a unix socket, that is this one. */
+  async #callerOf(socket: Socket, standIn: Address): Promise<number | null> {
+    const origin = await this.#originOf(socket);
+    if (origin === 'socket') return process.pid;
+    return origin && this.#context.listeners.callerAt(origin.port, origin.isRelayed ? null : standIn.port);
+  }
+
+  /**
+   * Resolves when a client uses the server, and rejects if it leaves first. The check whether a service is up comes from this process, sends
+   * nothing, and does not pass the relay.
+   */
+  async #untilUsed(substitute: Substitute, { probe }: ServerKind, socket: Socket): Promise<void> {
+    const origin = substitute.isUsed ? null : await this.#originOf(socket);
+    const mayBeCheck = origin === null || origin === 'socket' || !origin.isRelayed;
+    if (mayBeCheck && probe.request.length > 0) socket.unshift(await readBytes(socket));
+    else if (mayBeCheck && origin !== 'socket' && !substitute.isUsed) {
+      const ended = finished(socket, { writable: false }).catch(() => {});
+      const caller = await this.#callerOf(socket, substitute.address);
+      if (caller === null || caller === process.pid) await within(ended, checkMsMax);
+      if (socket.readableEnded || socket.destroyed) throw new Error('the connection has ended');
+    }
     if (substitute.isUsed) return;
     substitute.isUsed = true;
     void this.#context.publishServices();
   }
 
-  /** `findCaller` resolves to a known process, which is this one for a call to a unix socket. Never rejects. */
-  async #serve(substitute: Substitute, socket: Socket, findCaller: () => Promise<number | null>): Promise<void> {
-    const { server } = substitute;
+  /** Never rejects. */
+  async #serve(substitute: Substitute, socket: Socket): Promise<void> {
+    const { server, address } = substitute;
     try {
       const kind = substitute.kind ?? (await this.#context.judge(substitute));
       if (kind === null) return void socket.destroy();
       if (kind === 'direct') return splice(socket, connectTo(server.address ?? { path: server.sockets[0] ?? '' }));
       substitute.kind = kind;
-      await this.#untilUsed(substitute, socket);
-      const isKnown = async (): Promise<boolean> => (await findCaller()) !== null;
-      const isKnownAtSocket = async (): Promise<boolean> =>
-        substitute.replacesSocket ? isKnown() : (await findCaller()) === process.pid;
+      await this.#untilUsed(substitute, kind, socket);
+      const hasCalledSocket = async (): Promise<boolean> => (await this.#originOf(socket)) === 'socket';
+      const isKnown = async (): Promise<boolean> => (await this.#callerOf(socket, address)) !== null;
+      const isKnownAtSocket = substitute.replacesSocket ? isKnown : hasCalledSocket;
       const privateServer = this.privateServerOf(substitute, kind);
-      if (privateServer.ok) return await privateServer.value.serve({ socket, isKnown, isKnownAtSocket });
+      if (privateServer.ok)
+        return await privateServer.value.serve({ socket, hasCalledSocket, isKnown, isKnownAtSocket });
       this.#context.report(noPrivateServer([{ server, reason: privateServer.error }]));
       socket.destroy();
     } catch {

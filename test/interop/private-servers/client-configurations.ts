@@ -1,4 +1,4 @@
-/** Clients as applications configure them, without a variable. Each writes its name into PostgreSQL or Redis at the default address. */
+/** Clients as applications configure them, without a variable. Each writes its name into its server at the default address. */
 import { join } from 'node:path';
 import { shellWord } from '../../../src/base/shell-word.ts';
 
@@ -63,16 +63,55 @@ const table: Readonly<Record<string, readonly string[]>> = {
   'jdbc-default': ['java', '-cp', jdbcDriver, 'Insert.java', insert],
 };
 
-export const clientNames = Object.keys(table);
+const railsOnMysql = (keys: string) =>
+  ruby(`require 'active_record'
+    ActiveRecord::Base.establish_connection(adapter: 'mysql2', database: 'shop', username: 'shop', password: 'p#w', ${keys})
+    ActiveRecord::Base.connection.execute("${insert}")`);
+const djangoOnMysql = (keys: string) =>
+  python(`from django.conf import settings
+settings.configure(DATABASES={'default': dict(ENGINE='django.db.backends.mysql', NAME='shop', USER='shop', PASSWORD='p#w', ${keys})})
+from django.db import connection
+connection.cursor().execute("${insert}")`);
+const mysqli = (host: string) => ['php', '-r', `(new mysqli('${host}', 'shop', 'p#w', 'shop'))->query("${insert}");`];
 
-/** The files of a project, with a script for each client. */
-export const clientFiles: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(
-    Object.entries(table).map(([name, words]) => [
-      `${name}.sh`,
-      words.map((word) => shellWord(word.replaceAll('CLIENT', name))).join(' '),
-    ]),
+/** Only the tap can redirect those whose names end in `fixed`. */
+const mysqlTable: Readonly<Record<string, readonly string[]>> = {
+  // It comes first, because it has no TLS, and needs the cache of caching_sha2_password.
+  'mysql2-default': node(
+    `const db = clients.mysql.createConnection({ user: 'shop', password: 'p#w', database: 'shop' }); db.query("${insert}"); db.end()`,
   ),
-  'Insert.java': `class Insert { public static void main(String[] args) throws Exception {
-    java.sql.DriverManager.getConnection("jdbc:postgresql:shop", "shop", "pw").createStatement().execute(args[0]); } }`,
+  'rails-default': railsOnMysql(''),
+  'rails-localhost-port': railsOnMysql("host: 'localhost', port: 3306"),
+  'rails-host': railsOnMysql("host: '127.0.0.1'"),
+  'rails-socket-fixed': railsOnMysql("socket: '/var/run/mysqld/mysqld.sock'"),
+  'django-default': djangoOnMysql(''),
+  'django-port-fixed': djangoOnMysql("HOST='127.0.0.1', PORT=3306"),
+  'pymysql-default': python(
+    `import pymysql; pymysql.connect(user='shop', password='p#w', database='shop', autocommit=True).cursor().execute("${insert}")`,
+  ),
+  'pdo-default': pdo("'mysql:host=localhost;dbname=shop', 'shop', 'p#w'"),
+  'pdo-host-fixed': pdo("'mysql:host=127.0.0.1;dbname=shop', 'shop', 'p#w'"),
+  'mysqli-default': mysqli('localhost'),
+  'mysqli-host': mysqli('127.0.0.1'),
+  'cli-default': ['mariadb', '-ushop', '-pp#w', 'shop', '-e', insert],
+  'cli-host': ['mariadb', '-h127.0.0.1', '-ushop', '-pp#w', 'shop', '-e', insert],
+  'jdbc-fixed': ['java', '-cp', '/usr/share/java/mariadb-java-client.jar', 'Insert.java', insert],
 };
+
+/** Returns the files of a project, with a script for each client. */
+function filesOf(clients: typeof table, jdbcLogin: string): Readonly<Record<string, string>> {
+  const scripts = Object.entries(clients).map(([name, words]) => [
+    `${name}.sh`,
+    words.map((word) => shellWord(word.replaceAll('CLIENT', name))).join(' '),
+  ]);
+  return {
+    ...Object.fromEntries(scripts),
+    'Insert.java': `class Insert { public static void main(String[] args) throws Exception {
+    java.sql.DriverManager.getConnection(${jdbcLogin}).createStatement().execute(args[0]); } }`,
+  };
+}
+
+export const clientNames = Object.keys(table);
+export const clientFiles = filesOf(table, '"jdbc:postgresql:shop", "shop", "pw"');
+export const mysqlClientNames = Object.keys(mysqlTable);
+export const mysqlClientFiles = filesOf(mysqlTable, '"jdbc:mariadb://localhost/shop", "shop", "p#w"');

@@ -1,13 +1,10 @@
 /** Real clients at the default addresses, as an ordinary user, without any declaration. Each lab has its own namespaces. */
-import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { build } from 'esbuild';
-import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { hasDevelopmentServers, postgresPrograms } from '../../support/development-servers.ts';
-import { UserRuns } from '../../support/user-runs.ts';
 import { clientFiles, clientNames, jdbcDriver, pgx } from './client-configurations.ts';
+import { useLab } from './lab.ts';
 
 type Outcome = 'private' | 'refused' | 'development';
 
@@ -18,38 +15,7 @@ const ofDevelopment = `for name in shop shop_queue; do psql -XAt $name -c 'table
 const cleanUp = `for name in shop shop_queue; do psql -Xq $name -c 'delete from orders'; done; redis-cli flushall`;
 
 describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s', { timeout: 600_000 }, (style) => {
-  const runs = new UserRuns();
-  let lab: ReturnType<typeof startLab>;
-  const startLab = () =>
-    execa({ env: { PATH } })`unshare --net --mount ${import.meta.dirname}/default-lab.sh ${style} ${runs.home}/lab`;
-  beforeAll(async () => {
-    await build({
-      entryPoints: [join(import.meta.dirname, 'node-clients.ts')],
-      bundle: true,
-      platform: 'node',
-      external: ['pg-native'],
-      outfile: join(runs.home, 'clients.cjs'),
-    });
-    lab = startLab();
-    await Promise.race([once(lab.stdout, 'data'), lab]);
-  }, 120_000);
-  afterAll(async () => {
-    lab.stdin.end();
-    await lab;
-    runs.remove();
-  });
-
-  /** Resolves to all output of a line for the shell, which runs in the lab as an ordinary user. */
-  async function inLab(cwd: string, line: string, env: Readonly<Record<string, string>> = {}): Promise<string> {
-    const enter = ['--target', String(lab.pid), '--net', '--mount', `--wd=${cwd}`, '--setuid=65534', '--setgid=65534'];
-    const options = {
-      env: { PATH, HOME: runs.home, USER: 'nobody', ...env },
-      extendEnv: false,
-      reject: false,
-      all: true,
-    } as const;
-    return (await execa(options)`nsenter ${enter} sh -c ${line}`).all;
-  }
+  const { runs, inLab } = useLab('default-lab.sh', style, PATH);
 
   /** Runs the clients in a task. A test that has ended at one client is repeated for the others. */
   async function outcomes(

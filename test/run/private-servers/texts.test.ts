@@ -1,8 +1,8 @@
 /** How connection strings, variables and statements are read and changed. */
 import { expect, it } from 'vitest';
+import { copiedBytesMax, sizeRefusal } from '../../../src/run/private-servers/archive.ts';
 import { loginIn } from '../../../src/run/private-servers/logins.ts';
 import { loadProblem } from '../../../src/run/private-servers/postgres/load.ts';
-import { copiedBytesMax, sizeRefusal } from '../../../src/run/private-servers/postgres/source.ts';
 import { databaseStatement } from '../../../src/run/private-servers/postgres/wire.ts';
 import { movedCommand, movedVariables } from '../../../src/supervisor/services/moved-addresses.ts';
 

@@ -1,23 +1,18 @@
 /** Loads the roles, the settings and the named databases of development's PostgreSQL into a new data folder, and keeps that as an archive. */
-import { randomBytes, randomUUID } from 'node:crypto';
-import { closeSync, createWriteStream, fstatSync, openSync, unlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { Writable } from 'node:stream';
-import { finished as flushed } from 'node:stream/promises';
+import { randomBytes } from 'node:crypto';
 import { escapeIdentifier, escapeLiteral } from 'pg';
 import { plainText } from '../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { shellWord } from '../../../base/shell-word.ts';
-import { messageOf } from '../../../base/thrown.ts';
+import { archiveOf, sizeRefusal } from '../archive.ts';
 import type { Development, Dump, Logins } from '../kind.ts';
-import { finished, type Place } from '../place.ts';
-import { inPrivateFolder, type ServerTemplate, spawnInFolder } from '../server-process.ts';
+import { finished } from '../place.ts';
+import { inPrivateFolder } from '../server-process.ts';
 import { accessPostgres, type PostgresAccess } from './access.ts';
 import { loadOptions, loadProblem, psql, sendDatabases } from './load.ts';
 import { loginRemedy } from './query.ts';
 import { readSettings } from './settings.ts';
-import { inspectDatabase, inspectServer, type ServerFacts, type SourceDatabase, sizeRefusal } from './source.ts';
+import { inspectDatabase, inspectServer, type ServerFacts, type SourceDatabase } from './source.ts';
 
 /** Nobody needs the data after a crash of the machine, and a search runs several servers at once. Its log must be in English. */
 const ownSettings = {
@@ -68,7 +63,7 @@ export async function dump(
   const { place } = access.value;
   const bytes = databases.reduce((sum, database) => sum + database.bytes, 0);
   const { values, unread } = settings.value;
-  const input = await archiveOf(place, loaderScript(facts.value, values), (sink) => {
+  const input = await archiveOf(place, loaderScript(facts.value, values), loadProblem, (sink) => {
     sink.write(rolesScript(roles.value, admin, values['lc_messages']));
     return sendDatabases(sources, bytes, sink, onProgress);
   });
@@ -115,34 +110,6 @@ function rolesScript(
       : [`alter role all set lc_messages = ${escapeLiteral(language)};`]),
   ];
   return `${lines.join('\n')}\n`;
-}
-
-/** Runs the script with the SQL that `send` writes. The descriptor in the result belongs to the caller. */
-async function archiveOf(
-  place: Place,
-  script: string,
-  send: (sink: Writable) => Promise<Result<void, string>>,
-): Promise<Result<ServerTemplate['input'], string>> {
-  const path = join(tmpdir(), `clusterctl-dump-${randomUUID()}`);
-  const descriptor = openSync(path, 'wx+', 0o600);
-  unlinkSync(path);
-  const archive = createWriteStream('', { fd: descriptor, autoClose: false });
-  const [loader] = spawnInFolder(place, script, null);
-  const written = flushed(archive).then(
-    () => null,
-    (error: unknown) => {
-      loader.stdout.destroy();
-      return `cannot write its copy to ${tmpdir()} (${messageOf(error)}): free some space, or set TMPDIR`;
-    },
-  );
-  const loaded = finished(loader, archive);
-  const sent = await send(loader.stdin).finally(() => loader.stdin.end());
-  const load = await loaded;
-  archive.end();
-  const problem = (await written) ?? (load.ok ? (sent.ok ? null : sent.error) : loadProblem(load.error));
-  if (problem === null) return ok({ descriptor, bytes: fstatSync(descriptor).size });
-  closeSync(descriptor);
-  return err(problem);
 }
 
 /** Returns a script that reads SQL, and prints the archive. Only a socket in a private folder needs no password. */

@@ -19,7 +19,7 @@ export const postgres: ServerKind = {
   portOfSocket: (path) => Number(/\.s\.PGSQL\.(\d+)$/.exec(path)?.[1]) || null,
   defaults: {
     portVariable: 'PGPORT',
-    variablesFor: ({ host, port }) => ({ PGHOST: host, PGPORT: String(port) }),
+    variablesFor: ({ address: { host, port } }) => ({ PGHOST: host, PGPORT: String(port) }),
     guardIn: ({ PGOPTIONS = '', PGDATESTYLE = guardWord }) => ({
       PGOPTIONS: PGOPTIONS.includes(guardOption) ? PGOPTIONS : `${PGOPTIONS} ${guardOption}`.trim(),
       // A client's own `options` replace PGOPTIONS, whereas libpq sends these two in any case.

@@ -2,11 +2,12 @@
 import type { Writable } from 'node:stream';
 import { escapeIdentifier } from 'pg';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { sizeRefusal } from '../archive.ts';
 import type { FrontendServer, RunningServer } from '../kind.ts';
 import { finished } from '../place.ts';
 import { accessPostgres, type PostgresAccess } from './access.ts';
 import { loadOptions, loadProblem, psql, sendDatabases } from './load.ts';
-import { inspectDatabase, inspectServer, type ServerFacts, sizeRefusal } from './source.ts';
+import { inspectDatabase, inspectServer, type ServerFacts } from './source.ts';
 import type { DatabaseStatement } from './wire.ts';
 
 type Database = ServerFacts['databases'][number];

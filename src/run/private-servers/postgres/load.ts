@@ -1,9 +1,9 @@
 /** Sends dumps of development's databases to a psql that loads them into a private server. */
 import { Transform, type Writable } from 'node:stream';
 import { escapeLiteral } from 'pg';
-import { humanBytes } from '../../../base/human-bytes.ts';
 import { plainText } from '../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { fullDisk, withProgress } from '../archive.ts';
 import { finished } from '../place.ts';
 import { loginRemedy } from './query.ts';
 import { type SourceDatabase, tableFiles } from './source.ts';
@@ -32,7 +32,6 @@ const dumpFlags = [
   '--lock-wait-timeout=5000',
 ];
 const attemptsMax = 3;
-const progressIntervalMs = 3_000;
 const emptySearchPath = "\nSELECT pg_catalog.set_config('search_path', '', false);\n";
 
 /**
@@ -46,19 +45,18 @@ export async function sendDatabases(
   onProgress: (text: string) => void,
 ): Promise<Result<void, string>> {
   let sentBytes = 0;
-  const timer = setInterval(
-    () => onProgress(`${humanBytes(sentBytes)} of SQL so far, for ${humanBytes(bytesOnDisk)} on disk`),
-    progressIntervalMs,
+  return withProgress(
+    () => sentBytes,
+    bytesOnDisk,
+    onProgress,
+    async () => {
+      for (const database of databases) {
+        const sent = await sendConsistently(database, sink, (bytes) => (sentBytes += bytes));
+        if (!sent.ok) return sent;
+      }
+      return ok(undefined);
+    },
   );
-  try {
-    for (const database of databases) {
-      const sent = await sendConsistently(database, sink, (bytes) => (sentBytes += bytes));
-      if (!sent.ok) return sent;
-    }
-    return ok(undefined);
-  } finally {
-    clearInterval(timer);
-  }
 }
 
 /** pg_dump takes its snapshot before its locks, and a table that has been rewritten in between is empty in that snapshot. */
@@ -147,6 +145,5 @@ function dumpRemedy(error: string): string {
 /** Returns a reason with its remedy. A value that the error quotes may be that of a row, and is left out. */
 export function loadProblem(error: string): string {
   const shown = error.replace(/: ".*$/, '');
-  if (/no space left|quota exceeded/i.test(error)) return `the disk is full (${shown}): free some space, or set TMPDIR`;
-  return `cannot load its dump (${shown}): check that pg_dump and psql can restore the database`;
+  return fullDisk(shown) ?? `cannot load its dump (${shown}): check that pg_dump and psql can restore the database`;
 }

@@ -4,6 +4,7 @@ import type * as z from 'zod';
 import { plainText } from '../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { tryOr } from '../../../base/try-or.ts';
+import { serviceRemedy } from '../logins.ts';
 import { finished } from '../place.ts';
 import type { Reader } from './access.ts';
 
@@ -25,7 +26,7 @@ export async function query<T>(
 
 /** `ability` begins with a verb. */
 export function loginRemedy(ability: string): string {
-  return `declare it as a service in clusterctl.yaml, with the user and password of a role that ${ability}`;
+  return serviceRemedy(`a role that ${ability}`);
 }
 
 export function textArray(texts: readonly string[]): string {

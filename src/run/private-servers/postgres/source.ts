@@ -1,18 +1,12 @@
 /** Inspects development's PostgreSQL, and refuses what a copy cannot isolate. Only reads. */
 import * as z from 'zod';
 import { listed } from '../../../base/english.ts';
-import { humanBytes } from '../../../base/human-bytes.ts';
 import { plainText } from '../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { PostgresAccess, Reader } from './access.ts';
 import { loginRemedy, query, textArray } from './query.ts';
 
 export type ServerFacts = z.output<typeof serverSchema>;
-
-export interface SizedDatabase {
-  readonly name: string;
-  readonly bytes: number;
-}
 
 /** A database that can be copied. */
 export interface SourceDatabase
@@ -21,9 +15,6 @@ export interface SourceDatabase
   /** It can read every row. */
   readonly reader: Reader;
 }
-
-/** Each stack of a search has a copy on disk. */
-export const copiedBytesMax = 512 * 1024 * 1024;
 
 /** Their copies would connect to development, as the jobs of pg_cron do, or cannot be restored from a plain dump. */
 const refusedExtensions = ['dblink', 'pg_cron', 'timescaledb'];
@@ -69,13 +60,6 @@ export async function inspectServer(
       from pg_database where datallowconn and datname = any (${textArray(names)})))`;
   const facts = await query(reader, reader.database, sql, serverSchema);
   return facts.ok && facts.value.isStandby ? err('it is a standby, and a copy would not follow its primary') : facts;
-}
-
-/** Returns why these databases are too large beside the bytes that have been copied, or null. Pure. */
-export function sizeRefusal(databases: readonly SizedDatabase[], copiedBytes: number): string | null {
-  if (databases.reduce((sum, { bytes }) => sum + bytes, copiedBytes) <= copiedBytesMax) return null;
-  const sizes = databases.map(({ name, bytes }) => `${plainText(name)} (${humanBytes(bytes)})`).join(', ');
-  return `more than 512 MiB would be copied, with ${sizes}: let tests use a smaller database`;
 }
 
 /** The error is a reason with its remedy. */

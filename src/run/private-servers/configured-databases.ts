@@ -1,0 +1,41 @@
+/** Reads the databases that the Rails and Django projects of a test configure. */
+import { join, relative } from 'node:path';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { readIfThere } from '../../supervisor/small-files.ts';
+import {
+  type ConfiguredDatabase,
+  configuredDatabase,
+  type DatabaseSettings,
+} from '../frameworks/configured-servers.ts';
+import { djangoDatabases, djangoFile } from '../frameworks/django.ts';
+import { projectRoots } from '../frameworks/project-roots.ts';
+import { railsDatabases, railsFile } from '../frameworks/rails.ts';
+import type { RunPlan } from '../plan.ts';
+import { processSettings } from '../process-settings.ts';
+import { kinds } from './kinds.ts';
+import { searchedEnvironments } from './named-servers.ts';
+
+type Read = (content: string, env: EnvironmentVariables) => readonly DatabaseSettings[];
+
+const anyStandIn = { address: { host: '', port: 0 }, socket: { path: '', files: '' } };
+
+export function configuredDatabases(plan: RunPlan): readonly ConfiguredDatabase[] {
+  const { planned, config, options } = plan;
+  const env: EnvironmentVariables = Object.assign({}, ...searchedEnvironments(plan));
+  const changeable = [env, ...kinds.map(({ defaults }) => defaults?.variablesFor(anyStandIn, env) ?? {})];
+  const otherEnv = Object.fromEntries(changeable.flatMap(Object.keys).map((name) => [name, 'other']));
+  const readFile = (path: string, read: Read): readonly ConfiguredDatabase[] => {
+    const content = readIfThere(path);
+    if (content === '') return [];
+    const otherwise = read(content, otherEnv);
+    return read(content, env).flatMap(
+      (settings, at) => configuredDatabase(relative('.', path), settings, otherwise[at] ?? {}) ?? [],
+    );
+  };
+  const folders = planned.specs.map((spec) => processSettings(spec, config, options).cwd);
+  return projectRoots([process.cwd(), ...folders]).flatMap((root) => {
+    const settings = djangoFile(readIfThere(join(root, 'manage.py')));
+    const ofDjango = settings === null ? [] : readFile(join(root, settings), djangoDatabases);
+    return [...readFile(join(root, railsFile), railsDatabases), ...ofDjango];
+  });
+}

@@ -1,0 +1,44 @@
+/** Servers at their default addresses, in namespaces of their own. */
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import { execa } from 'execa';
+import { afterAll, beforeAll } from 'vitest';
+import { UserRuns } from '../../support/user-runs.ts';
+
+/** Runs a script of this folder during the current suite. */
+export function useLab(script: string, style: string, PATH: string) {
+  const runs = new UserRuns();
+  const start = () =>
+    execa({ env: { PATH } })`unshare --net --mount ${import.meta.dirname}/${script} ${style} ${runs.home}/lab`;
+  let lab: ReturnType<typeof start>;
+  beforeAll(async () => {
+    await build({
+      entryPoints: [join(import.meta.dirname, 'node-clients.ts')],
+      bundle: true,
+      platform: 'node',
+      external: ['pg-native'],
+      outfile: join(runs.home, 'clients.cjs'),
+    });
+    lab = start();
+    await Promise.race([once(lab.stdout, 'data'), lab]);
+  }, 120_000);
+  afterAll(async () => {
+    lab.stdin.end();
+    await lab;
+    runs.remove();
+  });
+
+  /** Resolves to all output of a line for the shell, which runs in the lab as an ordinary user. */
+  async function inLab(cwd: string, line: string, env: Readonly<Record<string, string>> = {}): Promise<string> {
+    const enter = ['--target', String(lab.pid), '--net', '--mount', `--wd=${cwd}`, '--setuid=65534', '--setgid=65534'];
+    const options = {
+      env: { PATH, HOME: runs.home, USER: 'nobody', ...env },
+      extendEnv: false,
+      reject: false,
+      all: true,
+    } as const;
+    return (await execa(options)`nsenter ${enter} sh -c ${line}`).all;
+  }
+  return { runs, inLab };
+}

@@ -1,0 +1,76 @@
+/** Real clients of MySQL at the default addresses, as an ordinary user. Only the files of Rails have the login. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { flavours, hasMysqlServers } from '../../support/development-mysql.ts';
+import { mysqlClientFiles, mysqlClientNames } from './client-configurations.ts';
+import { useLab } from './lab.ts';
+
+const databaseYml = (keys: string) =>
+  `default: &default\n  adapter: mysql2\n  username: shop\n  password: "<%= ENV.fetch('SECRET') %>"\n  ${keys}\ndevelopment:\n  <<: *default\n  database: shop\n`;
+
+describe.skipIf(!hasMysqlServers).each(flavours)('beside %s', { timeout: 600_000 }, (flavour) => {
+  const { runs, inLab } = useLab('mysql-lab.sh', flavour, `${process.env['PATH']}:/usr/sbin`);
+
+  /** Resolves to the clients that have failed, and to those that have written into development. */
+  async function run(names: readonly string[], env: Readonly<Record<string, string>>, keys = '') {
+    const { cwd } = runs.open({
+      files: {
+        ...mysqlClientFiles,
+        '.env': "SECRET='p#w'",
+        'config/database.yml': databaseYml(keys),
+        'all.sh': `for name in ${names.join(' ')}; do sh $name.sh > $name.log 2>&1 && touch $name.ok; done; true`,
+        Procfile: 'all: sh all.sh',
+        'clusterctl.yaml': 'processes: { all: { ready: finished, readyWithin: 5m } }',
+      },
+    });
+    const output = await inLab(cwd, '../bin/clusterctl test -- true', env);
+    const written = await inLab(cwd, "mariadb -uroot -NB shop -e 'SELECT * FROM orders; DELETE FROM orders'");
+    const failed = names.filter((name) => !existsSync(join(cwd, `${name}.ok`)));
+    const logs = failed.map((name) => join(cwd, `${name}.log`)).filter((log) => existsSync(log));
+    return { output: [output, ...logs.map((log) => readFileSync(log, 'utf8'))].join('\n'), failed, written };
+  }
+
+  it('under the tap, every client gets a private server', async () => {
+    const { output, ...result } = await run(
+      mysqlClientNames,
+      { CLUSTERCTL_TAP: 'on' },
+      'socket: /run/mysqld/mysqld.sock',
+    );
+    expect(result, output).toEqual({ failed: [], written: '' });
+  });
+
+  it('without the tap, so does every client that takes defaults or is written in Python or Node', async () => {
+    const names = mysqlClientNames.filter((name) => !/-fixed$/.test(name));
+    const { output, ...result } = await run(names, { CLUSTERCTL_TAP: 'off' });
+    expect(result, output).toEqual({ failed: [], written: '' });
+  });
+
+  it.for([
+    ['socket: /run/mysqld/mysqld.sock', 'socket'],
+    ['host: 127.0.0.1\n  port: 3306', 'port'],
+  ])('without the tap, %j in database.yml is refused before the start', async ([keys, what]) => {
+    const names = ['rails-socket-fixed'];
+    const { output, ...result } = await run(names, { CLUSTERCTL_TAP: 'off' }, keys);
+    expect(output).toContain(`config/database.yml has its ${what}`);
+    expect(result).toEqual({ failed: names, written: '' });
+  });
+
+  it('a bypass is noticed', async () => {
+    expect((await run(['pdo-default'], { CLUSTERCTL_SHARE_DATA: '1' })).written).toBe('pdo-default');
+  });
+
+  it.for(['on', 'off'])('with the tap %s, faults reach the socket of a server that no file declares', async (tap) => {
+    const scenario = `cluster: { procfile: Procfile }
+settle: 0s
+steps:
+  - { run: until test -e up; do sleep 0.05; done, within: 2m }
+  - { fault: partition --isolate mysql --mode refuse }
+  - { run: until test -e down; do sleep 0.05; done }`;
+    const web = "while mariadb -uroot shop -e 'DO 1'; do touch up; done; touch down; exec sleep 600";
+    const { cwd } = runs.open({ files: { 's.yaml': scenario, 'web.sh': web, Procfile: 'web: sh web.sh' } });
+    expect(await inLab(cwd, '../bin/clusterctl chaos run s.yaml; echo exit $?', { CLUSTERCTL_TAP: tap })).toMatch(
+      /exit 0$/,
+    );
+  });
+});

@@ -1,0 +1,150 @@
+/** Sends the same requests to a MariaDB or MySQL with unusual features and to its private server, and compares the responses. */
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { Session } from '../../../src/run/private-servers/mysql/session.ts';
+import {
+  clientOf,
+  type DevelopmentMysql,
+  flavours,
+  hasMysqlServers,
+  startMysql,
+} from '../../support/development-mysql.ts';
+import { until } from '../../support/until.ts';
+import { inProject, test } from './test-project.ts';
+
+const settings = [
+  '--default-time-zone=+09:00',
+  '--sql-mode=STRICT_ALL_TABLES,ANSI_QUOTES',
+  '--transaction-isolation=READ-COMMITTED',
+  '--character-set-server=latin1',
+  '--group-concat-max-len=9',
+  '--innodb-ft-min-token-size=2',
+  '--auto-increment-increment=5',
+  '--lock-wait-timeout=77',
+  '--log-bin=binlog',
+  '--report-host=elsewhere.example',
+];
+
+const seed = `CREATE DATABASE shop_jobs; CREATE DATABASE other; CREATE TABLE other.secrets (id int); USE shop;
+CREATE TABLE shop_jobs.waiting AS SELECT 7 AS id;
+CREATE TABLE orders (id int PRIMARY KEY AUTO_INCREMENT, note text, FULLTEXT (note)); INSERT INTO orders (note) VALUES ('an ox'), ('NULL'), (NULL);
+CREATE TABLE \`odd \`\`name\` (id int PRIMARY KEY, f float, d double, n decimal(30, 9), b blob, bits bit(9), j json, g geometry, e enum('2', '1'),
+  emoji varchar(9) CHARSET utf8mb4, old varchar(9) CHARSET latin1, at timestamp(3) NULL, y year, big bigint unsigned, twice int AS (id * 2) STORED);
+INSERT INTO \`odd \`\`name\` (id, f, d, n, b, bits, j, g, e, emoji, old, at, y, big) VALUES (0, 48.137154, 1e0 / 3, 123456789012345678901.5, x'00ff275c0d0a1ac35c',
+  b'100100111', '{"a": "é\\\\\\\\"}', point(1, 2), '1', '😀', x'e9819d', '2020-03-29 02:30:00.123', 1999, 18446744073709551615);
+CREATE TABLE sessions (id int) ENGINE=MEMORY; INSERT INTO sessions VALUES (1), (2);
+CREATE TABLE legacy (id int) ENGINE=MyISAM; INSERT INTO legacy VALUES (3);
+CREATE TABLE audit (who text); CREATE TRIGGER audited AFTER INSERT ON orders FOR EACH ROW INSERT INTO audit VALUES (current_user());
+CREATE VIEW total AS SELECT count(*) AS n FROM orders;
+CREATE TABLE gone (id int); CREATE VIEW broken AS SELECT id FROM gone; GRANT SELECT ON gone TO app@localhost; DROP TABLE gone;
+CREATE DEFINER = app@localhost FUNCTION half(x int) RETURNS int DETERMINISTIC RETURN x DIV 2;
+CREATE DEFINER = app@localhost EVENT yearly ON SCHEDULE EVERY 1 YEAR STARTS '2037-01-01' DO DELETE FROM audit;
+CREATE USER narrow@localhost IDENTIFIED BY 'n'; GRANT SELECT, INSERT ON shop.* TO narrow@localhost; GRANT SELECT ON other.secrets TO narrow@localhost;
+CREATE ROLE writer; GRANT ALL ON shop_jobs.* TO writer; CREATE USER worker@localhost IDENTIFIED BY 'w'; GRANT writer TO worker@localhost;
+SET GLOBAL sql_select_limit = 1000;`;
+
+const ofFlavour = {
+  mariadb: `SET DEFAULT ROLE writer FOR worker@localhost; CREATE SEQUENCE numbers NOCACHE; DO nextval(numbers);
+    CREATE TABLE prices (cents int, id uuid) WITH SYSTEM VERSIONING; INSERT INTO prices VALUES (1, uuid()); UPDATE prices SET cents = 2;`,
+  mysql:
+    'SET DEFAULT ROLE writer TO worker@localhost; CREATE TABLE prices (cents int, id int INVISIBLE DEFAULT 4); INSERT INTO prices VALUES (1);',
+};
+
+const queries = `CHECKSUM TABLE orders, "odd \`name", legacy, sessions, prices, audit, shop_jobs.waiting;
+SELECT f + 0e0, hex(b), at, j FROM "odd \`name"; SELECT * FROM total; SELECT half(9), group_concat(note, note) FROM orders;
+SELECT id FROM orders WHERE MATCH (note) AGAINST ('ox'); SELECT event_name, status FROM information_schema.events;
+/*M! SELECT * FROM prices FOR SYSTEM_TIME ALL */; /*M! SELECT next_not_cached_value FROM numbers */;
+SELECT * FROM other.secrets; INSERT INTO legacy VALUES ('text'); SHOW CREATE TABLE orders;
+CREATE TRIGGER denied AFTER DELETE ON orders FOR EACH ROW SET @a = 1;
+SHOW GLOBAL VARIABLES;`;
+
+/** These concern only the machine of a server, its files or its replication. */
+const ownSettings = new RegExp(
+  `^(?:\\w+\\t\\.?/.*|(?:${[
+    'port|report_\\w+|server_uu?id|host_cache_size|sync_binlog|gtid_\\w+|wsrep_\\w+|relay_log\\w*|secure_file_priv|init_file|\\w*ssl_\\w+|mysqlx\\w*',
+    'innodb_(?:flush\\w+|log_file_size|redo_log_capacity|use_native_aio)|debug_no_thread_alarm',
+  ].join('|')})\\t.*|clusterctl: .*)\\n`,
+  'gm',
+);
+
+describe.skipIf(!hasMysqlServers).each(flavours)('a private %s', { timeout: 240_000 }, (flavour) => {
+  let development: DevelopmentMysql;
+  beforeAll(async () => {
+    development = await startMysql(flavour, 1, settings);
+    await development.sql(seed + ofFlavour[flavour]);
+  }, 120_000);
+  afterAll(() => development[Symbol.asyncDispose]());
+
+  const dotenv = (login: string, database = 'shop') =>
+    `DATABASE_URL=mysql://${login}@127.0.0.1:${development.port}/${database}`;
+  const client = (user: string, password: string) =>
+    `MYSQL_PWD=${password} ${clientOf(flavour)} --no-defaults --default-character-set=utf8mb4 --skip-line-numbers -fNB -h127.0.0.1 -P${development.port} -u${user}`;
+
+  it('responds like development, which keeps its rows, whatever an option file says', async () => {
+    const files = {
+      '.env': dotenv('app:pw'),
+      'queries.sql': queries,
+      'my.cnf': '[mysqld]\ndatadir=/nonexistent\n[client]\nport=1',
+    };
+    const ask = `${client('app', 'pw')} shop < queries.sql 2>&1 || true`;
+    const wanted = await inProject(files, ask);
+    expect(wanted).toMatch(
+      /^shop.orders\t\d+\n.*^48.13715\d+\t00FF275C0D0A1AC35C\t.*ERROR 1142.*ERROR 1366.*ERROR 1419/ms,
+    );
+    const change = `${client('app', 'pw')} shop -e 'DELETE FROM orders; INSERT INTO orders () VALUES (); SELECT * FROM audit'`;
+    const output = await inProject(files, `export MYSQL_HOME=$PWD; clusterctl test -- sh -c "${ask}; ${change}"`);
+    expect(output).toContain('lacks the invalid views shop.broken');
+    expect(output.replace(ownSettings, '')).toBe(
+      wanted.replace(ownSettings, '').replace(/exit 0$/, 'root@localhost\nexit 0'),
+    );
+    expect(await development.sql('SELECT count(*) FROM shop.orders')).toBe('3');
+  });
+
+  it('has all accounts if a login may read them, and only the named databases of root', async () => {
+    const ask = `${client('worker', 'w')} -e 'SHOW GRANTS; SELECT * FROM shop_jobs.waiting'; ${client('root', 'root')} -e 'SELECT user, host FROM mysql.user ORDER BY 1, 2'; ${client('worker', 'wrong')} -e 'DO 1' 2>&1 || true`;
+    const wanted = await inProject({}, ask);
+    expect(wanted).toMatch(/^7\n.*^root\tlocalhost.*ERROR 1045/ms);
+    const output = await test({ '.env': dotenv('root:root', 'shop_jobs') }, ask);
+    expect(output).toMatch(/it lacks other and shop, which no file names/);
+    expect(output.replace(ownSettings, '')).toBe(wanted);
+  });
+
+  it('is refused if the login could miss a trigger, or if development is a replica', async () => {
+    expect(await test({ '.env': dotenv('narrow:n') }, 'true')).toMatch(
+      /narrow lacks .*TRIGGER.*user and password.*exit 1$/s,
+    );
+    await development.sql('SET GLOBAL read_only = ON');
+    const output = await test({ '.env': dotenv('app:pw') }, 'true');
+    await development.sql('SET GLOBAL read_only = OFF');
+    expect(output).toMatch(/read-only, as a replica is.*exit 1$/s);
+  });
+
+  it('asks for a login only when a client needs one', async () => {
+    const files = { '.env': `DB_HOST=127.0.0.1\nDB_PORT=${development.port}` };
+    expect(await test(files, 'true')).toBe('\nexit 0');
+    expect(await test(files, `${client('app', 'pw')} -e 'DO 1'`)).toMatch(
+      /accepts no login.*user and password.*exit 1$/s,
+    );
+  });
+
+  it('gives way to a migration, and has its result', async () => {
+    const target = { path: development.socket };
+    const [blocker, migration] = await Promise.all(
+      [1, 2].map(() => Session.open(target, { user: 'worker', password: 'w', database: '' })),
+    );
+    onTestFinished(() => {
+      for (const session of [blocker, migration]) session?.close();
+    });
+    await development.sql('CREATE TABLE shop_jobs.z (id int)');
+    // The dump waits at the last table, and has read the first.
+    await blocker?.rows('LOCK TABLE shop_jobs.z WRITE');
+    const copied = test(
+      { '.env': dotenv('worker:w', 'shop_jobs') },
+      `${client('worker', 'w')} -e 'SELECT * FROM shop_jobs.waiting'`,
+    );
+    const waits = "SELECT count(*) FROM information_schema.processlist WHERE state LIKE 'Waiting for table%'";
+    await until(async () => (await development.sql(waits)) === '1', { everyMs: 50 });
+    await migration?.rows('ALTER TABLE shop_jobs.waiting ADD added int DEFAULT 8, ALGORITHM=COPY');
+    await blocker?.rows('UNLOCK TABLES');
+    expect(await copied).toMatch(/^7\t8\nexit 0$/m);
+  });
+});
