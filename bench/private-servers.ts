@@ -1,6 +1,6 @@
 /**
- * Measures what a private PostgreSQL of 25 MB costs, beside a test that shares the server. With a built checkout of 0.11.0, also compares
- * the trials a minute of a search with one probe. Needs root and PostgreSQL.
+ * Measures what a private PostgreSQL, MariaDB and MySQL of 25 MB cost, beside a test that shares the server. With a built checkout of 0.11.0, also compares
+ * the trials a minute of a search with one probe. Needs root and those servers.
  *
  *   npm run bench -- private-servers [OTHER_CHECKOUT] [--rounds 5] [--for 90s]
  */
@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
+import { flavours, hasMysqlServers, startMysql } from '../test/support/development-mysql.ts';
 import { hasDevelopmentServers, postgresPrograms, startDevelopment } from '../test/support/development-servers.ts';
 import { median } from './support/member-load.ts';
 import { programOf, refuse, runSearch } from './support/search.ts';
@@ -18,7 +19,7 @@ const { values, positionals } = parseArgs({
   options: { rounds: { type: 'string', default: '5' }, for: { type: 'string', default: '90s' } },
   allowPositionals: true,
 });
-if (!hasDevelopmentServers) refuse('this needs root, PostgreSQL and Redis');
+if (!hasDevelopmentServers || !hasMysqlServers) refuse('this needs root, and the servers that .ci/tools.sh installs');
 const [other] = positionals;
 
 /** Prints how long each of two clusters takes to start, in ms. */
@@ -58,19 +59,29 @@ try {
       Number,
     );
   };
-  const added: (readonly number[])[] = [];
-  for (let round = 0; round < Number(values.rounds); round++) {
-    const [shared, own] = [await timesWith('1'), await timesWith('')];
-    added.push(own.map((ms, at) => ms - (shared[at] ?? 0)));
+  const report = async (title: string, testMs: number, stackMs: number): Promise<void> => {
+    const added: (readonly number[])[] = [];
+    for (let round = 0; round < Number(values.rounds); round++) {
+      const [shared, own] = [await timesWith('1'), await timesWith('')];
+      added.push(own.map((ms, at) => ms - (shared[at] ?? 0)));
+    }
+    const medianAt = (at: number): number => Math.round(median(added.map((times) => times[at] ?? 0)));
+    console.log(`${title} adds, in ms:`);
+    console.log(`  to a test: ${medianAt(0)} (goal: at most ${testMs})`);
+    console.log(`  to each further stack: ${medianAt(1)} (goal: at most ${stackMs})`);
+  };
+  for (const flavour of flavours) {
+    await using mysql = await startMysql(flavour, 1);
+    await mysql.sql(`USE shop; CREATE TABLE orders (id serial, note text); INSERT INTO orders (note) VALUES (repeat(md5(1), 5));
+      ${'INSERT INTO orders (note) SELECT repeat(md5(rand()), 5) FROM orders;'.repeat(17)} ANALYZE TABLE orders`);
+    writeFileSync(join(project, '.env'), `DATABASE_URL=mysql://app:pw@127.0.0.1:${mysql.port}/shop`);
+    const size = await mysql.sql(
+      "SELECT round(sum(data_length + index_length) / 1e6) FROM information_schema.tables WHERE table_schema = 'shop'",
+    );
+    await report(`a ${flavour} of ${size} MB`, 6_000, 2_000);
   }
-  console.log(`a database of ${await development.sql("select pg_size_pretty(pg_database_size('shop'))")} adds, in ms:`);
-  for (const [at, [title, goalMs]] of (
-    [
-      ['to a test', 2_000],
-      ['to each further stack', 500],
-    ] as const
-  ).entries())
-    console.log(`  ${title}: ${Math.round(median(added.map((times) => times[at] ?? 0)))} (goal: at most ${goalMs})`);
+  writeFileSync(join(project, '.env'), files['.env']);
+  await report(`a postgres of ${await development.sql("select pg_size_pretty(pg_database_size('shop'))")}`, 2_000, 500);
 
   const rates: number[] = [];
   for (const checkout of other === undefined ? [] : [other, '.']) {

@@ -60,6 +60,7 @@ const late = {
   'string-width': 'string-width',
   mcp: 'src/cli/mcp/server.ts',
   ...Object.fromEntries(serverKinds.map((kind) => [`private-${kind}`, `${privateServers}/${kind}/server.ts`])),
+  'rails-config': 'src/run/frameworks/rails-config.ts',
   init: 'src/cli/init/set-up.ts',
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };

@@ -1,7 +1,7 @@
 /** Tests of an application beside servers in containers, whose programs need not be installed on this machine. */
 import { randomBytes } from 'node:crypto';
 import { execa } from 'execa';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import {
   type Development,
   postgresPrograms,
@@ -74,4 +74,34 @@ it('refuses a server that neither a process nor the engine shows, as behind a tu
   const files = { '.env': development.dotenv, Procfile: 'web: exec sleep 600' };
   await using run = runs.open({ files, env: { DOCKER_HOST: `unix://${runs.home}/none` } });
   expect(await run.shell('../bin/clusterctl test -- true 2>&1 || true')).toContain('neither a visible process');
+});
+
+it('copies a MariaDB from its image, with the login of its container', async () => {
+  const [port = 0] = await freePorts(1);
+  const programs = [
+    '/usr/sbin/mariadbd',
+    ...['mariadb', 'mariadb-dump', 'my_print_defaults', 'mariadb-install-db', 'resolveip'].map(
+      (one) => `/usr/bin/${one}`,
+    ),
+  ];
+  await importImage(`${name}-mysql`, programs, ['ENV PATH=/usr/sbin:/usr/bin:/bin'], {
+    copied: [...programs, '/usr/share/mysql'],
+    written: { '/etc/passwd': 'mysql:x:999:999::/tmp:/bin/sh\n' },
+  });
+  const start = `flags='--no-defaults --datadir=/tmp/data --skip-name-resolve'; mariadb-install-db $flags --skip-test-db
+    printf '%s;\\n' 'CREATE DATABASE shop' 'CREATE TABLE shop.orders AS SELECT 3 AS id' "GRANT ALL ON *.* TO root IDENTIFIED BY 'secret'" >/tmp/init.sql
+    exec mariadbd $flags --socket=/tmp/db.sock --init-file=/tmp/init.sql`;
+  await execa`docker run --detach --name ${name}-mysql --user mysql -p 127.0.0.1:${port}:3306 -e MARIADB_ROOT_PASSWORD=secret ${name}-mysql sh -c ${start}`;
+  onTestFinished(async () => void (await execa`docker rm --force --volumes ${name}-mysql`));
+  const sql = (text: string) => `mariadb --no-defaults -NB -h127.0.0.1 -P$DB_PORT -uroot -psecret shop -e '${text}'`;
+  const files = {
+    '.env': `DB_HOST=127.0.0.1\nDB_PORT=${port}`,
+    Procfile: 'web: exec sleep 600',
+    'command.sh': sql('SELECT * FROM orders; DELETE FROM orders'),
+  };
+  await using run = runs.open({ files, env });
+  const ofDevelopment = () => run.shell(`DB_PORT=${port}; ${sql('SELECT * FROM orders')} 2>&1 || true`);
+  await until(async () => (await ofDevelopment()) === '3', { everyMs: 200 });
+  expect(await run.shell('../bin/clusterctl test -- sh command.sh')).toBe('3');
+  expect(await ofDevelopment()).toBe('3');
 });

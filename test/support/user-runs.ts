@@ -1,8 +1,8 @@
 /** Runs of the built program from a copy of the package, never as root, with the programs in test/testdata/links. */
-import { chmodSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { execa } from 'execa';
 
@@ -30,7 +30,10 @@ export class UserRuns {
   open({ files, env }: UserRunOptions) {
     const cwd = mkdtempSync(join(this.home, 'r'));
     chmodSync(cwd, 0o777);
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(cwd, name)), { recursive: true });
+      writeFileSync(join(cwd, name), text);
+    }
     const user = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : {};
     const { PATH = '', LD_PRELOAD } = process.env;
     const own = { PATH, HOME: this.home, ...(LD_PRELOAD !== undefined && { LD_PRELOAD }), ...env };

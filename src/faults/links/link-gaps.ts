@@ -108,7 +108,9 @@ function serviceGaps(service: Service, ends: readonly End[]): string[] {
 
 /** The sockets of another user's server cannot be listed, so they are recognised by a port or protocol in the path. */
 export function isSocketOf({ addresses }: Service): (socket: { readonly path: string }) => boolean {
-  const owned = unixPathsOf(addresses.flatMap(({ port }) => system.portHolder(port)?.pid ?? []));
+  const holders = addresses.flatMap(({ port }) => system.portHolder(port)?.pid ?? []);
+  // This process holds the port of a private server, whose sockets lead through the relay.
+  const owned = unixPathsOf(holders.filter((pid) => pid !== process.pid));
   const marks = addresses.flatMap(({ port }) => [String(port), ...(protocolAtPort(port)?.schemes ?? [])]);
   return ({ path }) => owned.has(path) || marks.some((mark) => basename(path).includes(mark));
 }

@@ -1,6 +1,7 @@
 /** Reads the address and the login of a database from a framework's configuration, without running its Ruby or Python. Pure. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Target } from '../../supervisor/ports/quiet-check.ts';
+import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 
 export interface ConfiguredServers {
   /** They may hold passwords, and may name other machines. */
@@ -17,6 +18,8 @@ export interface ConfiguredDatabase {
   readonly user: string;
   readonly password: string;
   readonly database: string;
+  /** Its port on this machine, which is 0 for the default and for a socket. Null if it is elsewhere or unknown. */
+  readonly localPort: number | null;
   /** Where a driver in C calls it, whatever the variables say. Null if a variable or the driver's default decides. */
   readonly fixed: Target | null;
 }
@@ -58,8 +61,13 @@ export function configuredDatabase(
   const key = usesSocket ? (host.startsWith('/') ? 'host' : 'socket') : 'port';
   const value = isFixed(key) ? known(key) || (isTrilogy ? '3306' : '') : '';
   const fixed = value === '' ? null : usesSocket ? { path: value } : { host: host || 'localhost', port: Number(value) };
+  const localPort = usesSocket
+    ? 0
+    : isLocalhost(host || 'localhost') && !settings.port?.includes(computed)
+      ? Number(known('port'))
+      : null;
   const login = { user: known('username'), password: known('password'), database: known('database') };
-  return scheme === null ? null : { file, scheme, ...login, fixed };
+  return scheme === null ? null : { file, scheme, ...login, localPort, fixed };
 }
 
 function schemeOfAdapter(adapter: string): string | null {

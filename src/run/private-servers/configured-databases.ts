@@ -1,4 +1,5 @@
 /** Reads the databases that the Rails and Django projects of a test configure. */
+import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { readIfThere } from '../../supervisor/small-files.ts';
@@ -9,7 +10,7 @@ import {
 } from '../frameworks/configured-servers.ts';
 import { djangoDatabases, djangoFile } from '../frameworks/django.ts';
 import { projectRoots } from '../frameworks/project-roots.ts';
-import { railsDatabases, railsFile } from '../frameworks/rails.ts';
+import { railsFile } from '../frameworks/rails.ts';
 import type { RunPlan } from '../plan.ts';
 import { processSettings } from '../process-settings.ts';
 import { kinds } from './kinds.ts';
@@ -19,7 +20,7 @@ type Read = (content: string, env: EnvironmentVariables) => readonly DatabaseSet
 
 const anyStandIn = { address: { host: '', port: 0 }, socket: { path: '', files: '' } };
 
-export function configuredDatabases(plan: RunPlan): readonly ConfiguredDatabase[] {
+export async function configuredDatabases(plan: RunPlan): Promise<readonly ConfiguredDatabase[]> {
   const { planned, config, options } = plan;
   const env: EnvironmentVariables = Object.assign({}, ...searchedEnvironments(plan));
   const changeable = [env, ...kinds.map(({ defaults }) => defaults?.variablesFor(anyStandIn, env) ?? {})];
@@ -33,9 +34,13 @@ export function configuredDatabases(plan: RunPlan): readonly ConfiguredDatabase[
     );
   };
   const folders = planned.specs.map((spec) => processSettings(spec, config, options).cwd);
-  return projectRoots([process.cwd(), ...folders]).flatMap((root) => {
+  const roots = projectRoots([process.cwd(), ...folders]);
+  const ofDjango = roots.flatMap((root) => {
     const settings = djangoFile(readIfThere(join(root, 'manage.py')));
-    const ofDjango = settings === null ? [] : readFile(join(root, settings), djangoDatabases);
-    return [...readFile(join(root, railsFile), railsDatabases), ...ofDjango];
+    return settings === null ? [] : readFile(join(root, settings), djangoDatabases);
   });
+  const railsFiles = roots.map((root) => join(root, railsFile)).filter((path) => existsSync(path));
+  if (railsFiles.length === 0) return ofDjango;
+  const { railsDatabases } = await import('../frameworks/rails-config.ts');
+  return [...railsFiles.flatMap((path) => readFile(path, railsDatabases)), ...ofDjango];
 }

@@ -42,11 +42,6 @@ export function loginsOf(
   });
 }
 
-/** `login` is a noun with its article. */
-export function serviceRemedy(login: string): string {
-  return `declare it as a service in clusterctl.yaml, with the user and password of ${login}`;
-}
-
 /** Reads variables such as DB_USER and DB_PASSWORD, if their prefix is that of this kind of store, or of a variable with its URL. */
 function separateLogins(env: EnvironmentVariables, scheme: string): readonly Login[] {
   const protocol = protocolOfScheme(scheme);

@@ -115,10 +115,22 @@ export class Replacements {
       [...this.#replaced.values()].some(({ scope }) => scope !== 'process') ||
       [...oldPorts].some((port) => isStore(protocolAtPort(port))) ||
       storeProcesses().length > 0;
+    if (this.hasStore) this.substitutes.configured = await configuredDatabases(plan);
     if (!tap.processes) refused.push(...(await this.#refusedForFixedAddresses()));
     if (refused.length > 0 || work === 'nothing') return refused;
 
-    const prepared = (await Promise.all(added.map((server) => this.#prepare(server, work)))).flat();
+    // A copy can take longer than the timeout of its first client.
+    const ofFrameworks = [...this.#replaced.values()].flatMap(({ server, substitute: { kind }, scope }) =>
+      scope === 'untapped' &&
+      this.substitutes.configured.some(
+        ({ scheme, localPort }) => scheme === kind?.scheme && [0, server.address?.port].includes(localPort ?? -1),
+      )
+        ? server
+        : [],
+    );
+    const prepared = (
+      await Promise.all([...added, ...ofFrameworks].map((server) => this.#prepare(server, work)))
+    ).flat();
     const copied = this.substitutes.all.find(
       ({ kind, server }) => kind !== undefined && !kind.startsEmpty && server.mentions.length > 0,
     );
@@ -267,7 +279,7 @@ export class Replacements {
   async #refusedForFixedAddresses(): Promise<readonly RefusedServer[]> {
     const unguarded = kinds.filter(({ defaults }) => defaults !== undefined && defaults.guardIn === undefined);
     const refused: RefusedServer[] = [];
-    for (const { scheme, file, fixed } of configuredDatabases(this.#context.plan())) {
+    for (const { scheme, file, fixed } of this.substitutes.configured) {
       const kind = unguarded.find((own) => own.scheme === scheme);
       if (kind?.defaults === undefined || fixed === null) continue;
       if (!('path' in fixed) && !isLocalhost(fixed.host)) continue;

@@ -6,10 +6,10 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { within } from '../../base/within.ts';
 import type { Relay } from '../../faults/links/relay.ts';
 import { type Address, unrelayedCaller } from '../../supervisor/participant.ts';
+import type { ConfiguredDatabase } from '../frameworks/configured-servers.ts';
 import type { RunPlan } from '../plan.ts';
 import type { Report } from '../report.ts';
 import type { CallGuard } from './call-guard.ts';
-import { configuredDatabases } from './configured-databases.ts';
 import { implicitName } from './implicit-services.ts';
 import type { ServerKind } from './kind.ts';
 import type { Listeners } from './listeners.ts';
@@ -54,6 +54,8 @@ const checkMsMax = 1_000;
 export class Substitutes {
   /** Those whose stand-ins listen. */
   readonly all: Substitute[] = [];
+  /** What the files of frameworks say. */
+  configured: readonly ConfiguredDatabase[] = [];
   readonly #context: SubstituteContext;
   readonly #opening = new Map<string, Promise<Substitute>>();
   readonly #servers = new Map<Substitute, PrivateServer>();
@@ -122,7 +124,7 @@ export class Substitutes {
     const { guard, plan, report } = this.#context;
     const [refusal] = server.mentions.flatMap(({ text }) => (text === null ? [] : (kind.refusalOf(text) ?? [])));
     if (refusal !== undefined) return err(refusal);
-    const configured = configuredDatabases(plan()).filter(({ scheme }) => scheme === kind.scheme);
+    const configured = this.configured.filter(({ scheme }) => scheme === kind.scheme);
     const logins = loginsOf(server, kind.scheme, searchedEnvironments(plan()), configured);
     if (!logins.ok) return logins;
     const name = describeServer(server);

@@ -21,7 +21,7 @@ describe.skipIf(!hasMysqlServers).each(flavours)('beside %s', { timeout: 600_000
         'config/database.yml': databaseYml(keys),
         'all.sh': `for name in ${names.join(' ')}; do sh $name.sh > $name.log 2>&1 && touch $name.ok; done; true`,
         Procfile: 'all: sh all.sh',
-        'clusterctl.yaml': 'processes: { all: { ready: finished, readyWithin: 5m } }',
+        'clusterctl.yaml': 'processes: { all: { ready: finished } }',
       },
     });
     const output = await inLab(cwd, '../bin/clusterctl test -- true', env);

@@ -96,7 +96,7 @@ describe('a test is refused before its start', () => {
   it.for<[string, Project, RegExp]>([
     [
       'another store without the tap',
-      { dotenv: 'DB=mysql://localhost:@UP/shop', hasTap: false },
+      { dotenv: 'DB=mongodb://localhost:@UP/shop', hasTap: false },
       /\(DB\): only PostgreSQL/,
     ],
     [
@@ -135,23 +135,25 @@ describe('a test is refused before its start', () => {
 
   it('for an undeclared machine, whatever the variable of CI says', async () => {
     vi.stubEnv('CLUSTERCTL_SHARE_DATA', '1');
-    const project = { dotenv: 'DB=mysql://localhost:@UP\nQ=amqp://192.0.2.1', config: 'services: { q: { env: Q } }' };
+    const project = { dotenv: 'DB=mongodb://localhost:@UP\nQ=amqp://192.0.2.1', config: 'services: { q: { env: Q } }' };
     expect((await provide(project)).refusal).toBeNull();
     expect((await provide({ dotenv: project.dotenv })).refusal).toContain('192.0.2.1 (Q)');
   });
 
   it('with one setting that lets it run, also for two stores of a kind', async () => {
-    const dotenv = 'A=mysql://localhost:@UP/shop\nB=mysql://localhost:99999/shop';
+    const dotenv = 'A=mongodb://localhost:@UP/shop\nB=mongodb://localhost:99999/shop';
     const [, setting = ''] =
       /put into clusterctl.yaml (.*)\.$/m.exec((await provide({ dotenv, hasTap: false })).refusal ?? '') ?? [];
-    expect(parse(setting)).toMatchObject({ services: { mysql: { shareData: true }, 'mysql-2': { shareData: true } } });
+    expect(parse(setting)).toMatchObject({
+      services: { mongodb: { shareData: true }, 'mongodb-2': { shareData: true } },
+    });
   });
 });
 
 describe('a call', () => {
   it.for<[string, Project]>([
     ['a server that nothing names', {}],
-    ['another store', { dotenv: 'DB=mysql://localhost:@UP/shop' }],
+    ['another store', { dotenv: 'DB=mongodb://localhost:@UP/shop' }],
     ['a store in a variable of any name', { dotenv: 'SUPABASE_URL=http://localhost:@UP' }],
     ['a service', { config: 'services: { api: @UP }' }],
     ['a service of a typed -e', { typed: 'Q=amqp://localhost:@UP', config: 'services: { q: { env: Q } }' }],
@@ -170,8 +172,8 @@ describe('a call', () => {
   });
 
   it.for<[string, Project]>([
-    ['under start', { dotenv: 'DB=mysql://localhost:@UP', options: { isIsolated: false } }],
-    ['beside only etcd', { dotenv: 'DB=mysql://localhost:@UP', procfile: 'etcd: etcd' }],
+    ['under start', { dotenv: 'DB=mongodb://localhost:@UP', options: { isIsolated: false } }],
+    ['beside only etcd', { dotenv: 'DB=mongodb://localhost:@UP', procfile: 'etcd: etcd' }],
     ['to a server of a typed -e', { typed: 'DB=postgres://localhost:@UP' }],
     ['to a server in env of the library', { env: { MOCK_PORT: '@UP' } }],
     ['to a named mail catcher', { dotenv: 'SMTP_HOST=localhost\nSMTP_PORT=@UP' }],

@@ -9,7 +9,6 @@ import { messageOf } from '../../../base/thrown.ts';
 import { tryOr } from '../../../base/try-or.ts';
 import type { Target } from '../../../supervisor/ports/quiet-check.ts';
 import type { Development, Login, Logins } from '../kind.ts';
-import { serviceRemedy } from '../logins.ts';
 import {
   type Child,
   containerAt,
@@ -20,6 +19,7 @@ import {
   spawnInContainer,
   spawnInstalled,
 } from '../place.ts';
+import { serviceRemedy } from '../service-remedy.ts';
 import { Session } from './session.ts';
 
 export type Settings = ReadonlyMap<string, string>;

@@ -198,6 +198,6 @@ function statements(all: readonly string[]): string {
 
 /** Returns a reason with its remedy. A value that the error quotes may be that of a row or a password, and is left out. */
 export function loadProblem(error: string): string {
-  const shown = error.replace(/(?:near|entry|value:?) ['"].*$/, '').trim();
+  const shown = error.replace(/(?<=near|entry|value:?) ['"].*$/, '').trim();
   return fullDisk(shown) ?? `cannot load its dump (${shown}): check that mysqldump and mysql can restore its databases`;
 }

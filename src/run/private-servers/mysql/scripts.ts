@@ -50,14 +50,14 @@ export function loaderScript(access: MysqlAccess, { flags, hasZones, files }: Sc
   return `finish() { grep -i 'no space left\\|quota exceeded' log >&2; kill -KILL $server 2>/dev/null; wait; }${inPrivateFolder}
 set -e
 export ${exported(noLoginFile)}
-fail() { grep -i error log >&2 || tail -1 log >&2; exit 1; }
+fail() { { grep -i error log | grep -v Aborting || grep -v Aborting log | tail -1; } >&2; exit 1; }
 sql() { ${client} --socket="$folder/${socketName}" --default-character-set=utf8mb4 --binary-mode --comments --max-allowed-packet=1G --user="$@" >/dev/null; }
 mkdir files
 ${Object.entries(files)
   .map(([name, text]) => `printf %s ${shellWord(text)} >${name}`)
   .join('\n')}
 ${install} </dev/null >log 2>&1 4<&- || fail
-${server} ${paths} ${common} ${words(ofLoad)} </dev/null >log 2>&1 4<&- & server=$!
+${server} ${paths} ${common} ${words([...ofLoad, ...userFlags(access)])} </dev/null >log 2>&1 4<&- & server=$!
 until grep -q 'ready for connections' log; do kill -0 $server 2>/dev/null || fail; sleep 0.05; done
 sql root -e 'CREATE USER ${loader}@localhost; GRANT ALL ON *.* TO ${loader}@localhost WITH GRANT OPTION' </dev/null
 ${hasZones ? zones : ':'} & zones=$!
@@ -76,7 +76,7 @@ export function serverCommand(access: MysqlAccess, { flags, timeZone, files, has
   const resolves = place.type === 'installation' || settings.get('skip_name_resolve') !== 'ON';
   return [
     exported({ ...noLoginFile, ...(timeZone !== undefined && { TZ: timeZone }) }),
-    `${shellWord(programs.server)} --no-defaults ${words([...flags.ofServer, ...commonFlags(access, flags)])}`,
+    `${shellWord(programs.server)} --no-defaults ${words([...flags.ofServer, ...commonFlags(access, flags), ...userFlags(access)])}`,
     `${paths} --init-file="$folder/start.sql" --host-cache-size=0`,
     hasOnlySocket ? '--skip-networking' : '--bind-address=$host --port=$port',
     ...(resolves ? [] : ['--skip-name-resolve']),
@@ -86,6 +86,11 @@ export function serverCommand(access: MysqlAccess, { flags, timeZone, files, has
 
 function commonFlags({ settings, isMariadb }: MysqlAccess, flags: Flags): readonly string[] {
   return [`--basedir=${settings.get('basedir')}`, ...(isMariadb ? ofMariadb : ofMysql), ...quick, ...flags.ofFiles];
+}
+
+/** A server runs as root only with this flag. mariadb-install-db must not get it, since it would change the owners of installed files. */
+function userFlags({ place }: MysqlAccess): readonly string[] {
+  return place.type === 'installation' && place.owner?.uid === 0 ? ['--user=root'] : [];
 }
 
 function words(texts: readonly string[]): string {

@@ -14,7 +14,7 @@ export interface Plugin {
 const ownSettings = new RegExp(
   `^(?:${[
     '(?:extra_)?port|bind_address|skip_networking|skip_name_resolve|offline_mode|host_cache_size|proxy_protocol_networks|(?:admin|report|mysqlx|ssl)_.*',
-    '.*(?:dir|_file|_path|socket|_basename|_index|_filename)|secure_file_priv|init_(?:slave|replica)|version.*',
+    '.*(?:dir|_file|_path|socket|_basename|_index|_filename)|secure_file_priv|init_(?:slave|replica)|version.*|server_uid',
     'log_(?:bin|error.*|output|slow_query)|general_log|slow_query_log|core_file',
     '(?:wsrep|group_replication|rpl|relay_log|replicate|feedback|ndb|telemetry|keyring).*|(?:.*_)?(?:slave|replica)_.*',
     'innodb_(?:buffer_pool|log_|redo_|doublewrite|flush|use_native_aio|undo|open_files|dedicated|directories|encrypt).*|sync_binlog',
@@ -65,7 +65,7 @@ export function flagsOf(settings: Settings, help: string, plugins: readonly Plug
     .filter(([name, value]) => defaults.has(name) && defaults.get(name) !== normal(value))
     .filter(([name, value]) => !ownSettings.test(name) && !/^\.?\//.test(value));
   const flagsWhere = (isWanted: (name: string) => boolean): readonly string[] =>
-    differing.flatMap(([name, value]) => (isWanted(name) ? `--${name}=${value}` : []));
+    differing.flatMap(([name, value]) => (isWanted(name) ? `--loose-${name}=${value}` : []));
   const libraries = plugins.flatMap(({ name, type, library }) =>
     library !== '' && ((copiedPlugins.includes(type) && !remoteEngines.test(name)) || name.startsWith('provider_'))
       ? library

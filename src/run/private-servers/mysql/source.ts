@@ -4,7 +4,7 @@ import { plainText } from '../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type SizedDatabase, sizeRefusal } from '../archive.ts';
 import type { Logins } from '../kind.ts';
-import { serviceRemedy } from '../logins.ts';
+import { serviceRemedy } from '../service-remedy.ts';
 import type { MysqlAccess } from './access.ts';
 import { rightsOn } from './grants.ts';
 import type { Session } from './session.ts';
@@ -23,7 +23,7 @@ const neededRights = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
 /** Their tables are on other servers. */
 export const remoteEngines = /^(?:FEDERATED|CONNECT|SPIDER|SPHINX|S3|NDB\w*)$/i;
 /** The largest value of sql_select_limit. */
-export const noLimit = 2n ** 64n - 1n;
+const noLimit = 2n ** 64n - 1n;
 
 /** The error is a reason with its remedy. */
 export async function chooseSource(access: MysqlAccess, logins: Logins): Promise<Result<Source, string>> {

@@ -4,8 +4,8 @@ import type * as z from 'zod';
 import { plainText } from '../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { tryOr } from '../../../base/try-or.ts';
-import { serviceRemedy } from '../logins.ts';
 import { finished } from '../place.ts';
+import { serviceRemedy } from '../service-remedy.ts';
 import type { Reader } from './access.ts';
 
 /** `sql` returns one value in JSON. The error is a reason with its remedy. */
