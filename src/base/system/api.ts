@@ -8,6 +8,8 @@ export interface System {
   status(pid: number): ProcessStatus | null;
   /** Whether a process has exited and will not be reaped soon. Cheap enough for polling. */
   isZombie(pid: number): boolean;
+  /** Returns how a process has ended that its parent has not reaped, as `waitpid` would. Null on macOS. */
+  waitStatus(pid: number): number | null;
   /** Returns what a process runs. On macOS this blocks while `ps` runs. */
   program(pid: number): RunningProgram;
   /** Returns a snapshot of the process table. On macOS its first use blocks while `ps` runs. */

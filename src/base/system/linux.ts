@@ -41,6 +41,11 @@ export const linux: System = {
   status: readStatus,
   // In a container whose first process does not reap its children, every orphan stays as a zombie.
   isZombie: (pid) => /\) Z [^)]*$/.test(readProc(`${pid}/stat`) ?? '') && readStatus(pid) === null,
+  waitStatus(pid) {
+    // This is the last field.
+    const [, status] = /\) Z [^)]* (\d+)\n$/.exec(readProc(`${pid}/stat`) ?? '') ?? [];
+    return status === undefined ? null : Number(status);
+  },
   program,
   programs,
   processes: () => table,

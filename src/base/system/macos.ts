@@ -51,6 +51,7 @@ export const macos: System = {
   name: 'macOS',
   status: (pid) => parsePs(outputOf(ps, ['-p', String(pid), ...psColumns])).get(pid) ?? null,
   isZombie: () => false, // launchd reaps orphans at once
+  waitStatus: () => null,
   program: (pid) => ({ command: outputOf(ps, ['-ww', '-p', String(pid), '-o', 'command=']), ...hiddenHandlers }),
   programs,
   processes,

@@ -246,9 +246,11 @@ export class ProcessGroup {
       this.#stop?.wake();
       if (this.#stop === null) listener({ code, signal });
       else
-        void this.#stop.done.then(() =>
-          listener(this.#stop?.isOverdue ? { code: null, signal: 'SIGKILL' } : { code, signal }),
-        );
+        void this.#stop.done.then(() => {
+          // The shell of a simple command ends by our signal, whatever its program has done.
+          const ofProgram = this.hasOneChild && signal !== null ? this.#stop?.childExit : null;
+          listener(this.#stop?.isOverdue ? { code: null, signal: 'SIGKILL' } : (ofProgram ?? { code, signal }));
+        });
     });
   }
 

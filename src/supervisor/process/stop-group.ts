@@ -1,10 +1,11 @@
 /** Delivers the stop signal to the processes of a command, in the order that stop-plan.ts decides. */
+import { constants } from 'node:os';
 import { pause } from '../../base/pause.ts';
 import type { EnvironmentTable, ProcessStatus } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { isAlive, trySignal } from './alive.ts';
 import { groupMembers, inspect, sharedPrograms, treeMembers } from './inspect.ts';
-import type { Signal } from './machine.ts';
+import type { Exit, Signal } from './machine.ts';
 import type { Fallback, StopSettings } from './servers.ts';
 import { planStop, type StopStep } from './stop-plan.ts';
 import { StopProgress } from './stop-progress.ts';
@@ -52,6 +53,8 @@ let pendingTable: Promise<EnvironmentTable> | null = null;
 export class GroupStop {
   /** Resolves when the programs and their wrappers have exited or were killed, or at once for a single process without a fallback signal. */
   readonly done: Promise<void>;
+  /** How the child of the first process has ended while that was suspended. Null if the system does not tell. */
+  childExit: Exit | null = null;
   readonly #request: StopRequest;
   readonly #events: StopEvents;
   readonly #steps: readonly StopStep[];
@@ -198,6 +201,10 @@ export class GroupStop {
 
   #signal(step: StopStep, signal: Signal): void {
     if (!this.#isOrdered && signal !== 'SIGKILL') return;
+    if (step.pid === this.#request.pid) {
+      const child = this.#steps.find(({ ancestors }) => ancestors.at(-1) === step.pid);
+      this.childExit ??= exitOf(child === undefined ? null : system.waitStatus(child.pid));
+    }
     // A shell runs its trap only after its current command, which may be newer than the plan.
     const hasCommands = step.role === 'wrapper' || (step.role === 'script' && step.signalChildren);
     const pids = hasCommands ? treeMembers(step.pid, this.#unlisted()) : [step.pid];
@@ -232,4 +239,11 @@ export class GroupStop {
     for (const close of this.#heldPipes.get(pid) ?? []) close();
     this.#heldPipes.delete(pid);
   }
+}
+
+/** The low seven bits of a wait status are the signal, and the second byte is the code. */
+function exitOf(waitStatus: number | null): Exit | null {
+  if (waitStatus === null) return null;
+  const [signal = null] = Object.entries(constants.signals).find(([, number]) => number === (waitStatus & 0x7f)) ?? [];
+  return { code: signal === null ? waitStatus >> 8 : null, signal };
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, Server } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -83,10 +83,9 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       '-fno-sanitize-recover',
       '-o',
       program,
-      source,
-      ...['addresses', 'relay', 'calls', 'filter', 'cuts', 'callers', 'sockets'].map((part) =>
-        source.replace('tap.c', `tap-${part}.c`),
-      ),
+      ...readdirSync(dirname(source))
+        .filter((name) => name.endsWith('.c') && new RegExp(recipes.tap.sources).test(name))
+        .map((name) => join(dirname(source), name)),
     ]);
     await execa('cc', [
       ...strict,

@@ -61,3 +61,13 @@ it('a member is paused if its server is suspended, and not if only its shell or 
     await succeed(`kill -CONT ${pid} $(cat helper server)`);
   }
 });
+
+it('a stop shows the exit of the program, and not that of its shell', async () => {
+  const { write, succeed } = project();
+  write('server.cjs', `process.on('SIGTERM', () => process.exit(3)).on('SIGINT', () => process.exit(3)); ${server}`);
+  write('Procfile', 'web: node server.cjs $PORT\nother: sleep 1000');
+  await succeed(
+    'clusterctl start --detach --base-port auto; until test -e seen; do sleep 0.05; done; clusterctl stop web',
+  );
+  expect(await succeed('clusterctl logs web')).toContain('exited with code 3');
+});
