@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -37,6 +37,7 @@ export async function install(): Promise<Installation> {
   ] as const) {
     copyFileSync(join(root, from), to);
   }
+  cpSync(join(root, 'dist/preload'), join(folder, 'dist/preload'), { recursive: true });
   for (const program of ['bin/clusterctl', 'dist/path-first/etcd', 'dist/shims/etcd'])
     chmodSync(join(folder, program), 0o755);
   writeFileSync(

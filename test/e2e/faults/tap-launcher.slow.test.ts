@@ -370,8 +370,8 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     expect(web.text).toMatch(/^hello$/m);
   });
 
-  it('says why it cannot run inside itself', async () => {
+  it('runs inside itself', async () => {
     const inner = start('web', `${program} --check`);
-    expect([await inner.result(), inner.text]).toEqual([126, expect.stringContaining('another tap')]);
+    expect([await inner.result(), inner.text]).toEqual([0, 'borrows\n']);
   });
 });

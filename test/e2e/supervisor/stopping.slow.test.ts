@@ -36,7 +36,7 @@ processes: { migrate: { dependsOn: [db], ready: finished }, app: { dependsOn: [m
 
   it('ends before it after test', async () => {
     write(files);
-    await command('test', 'true');
+    expect(await command('test', 'true')).toEqual(['', expect.any(String), 0]);
     expect(read('ends')).toBe('app\ndb\n');
   });
 
