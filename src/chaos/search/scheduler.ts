@@ -26,7 +26,7 @@ export interface Job {
   readonly priority: Priority;
   /** With the start and the end of its stack. */
   readonly expectedMs: number;
-  /** It must run alone, as a live stack until a check has shown that two stacks work side by side. */
+  /** No other job may run beside it. That holds for a trial's stack until a check has shown that two stacks can run at once. */
   readonly isExclusive?: boolean;
   /** It needs no idle CPU time. */
   readonly mostlyWaits?: boolean;

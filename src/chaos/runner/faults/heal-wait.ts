@@ -19,7 +19,7 @@ export interface PendingHeal {
   readonly lastFaultMs: number;
   /** The ids of the faults in this heal that slow or drop traffic. They end before any wait: under them, nothing may be able to recover. */
   readonly slowing: readonly string[];
-  /** Whether a correct system recovers without this heal, by the rule of a check. */
+  /** Whether `judge` demands recovery while one of the faults in this heal is still active. */
   isNeedless(judge: GapJudge): boolean;
 }
 

@@ -32,7 +32,7 @@ export class LoginMarkers {
     if (isReset) remember(this.#resets, this.#requests, null);
   }
 
-  /** Call this with the type and the first line of each response. Returns the marker whose `NOAUTH` it is, if any. */
+  /** Call this with the type and the first line of each response. Returns a marker if this is the `NOAUTH` error for it. */
   addResponse(type: string, line: string): string | undefined {
     const [reset] = type === '+' && line === 'RESET' ? this.#resets.keys() : [];
     if (reset !== undefined) {
