@@ -113,6 +113,19 @@ export function maskEnvFlags(command: string): string {
 /** Matches an assignment in a command: the name, the equals sign with a quote, and the literal beginning of the value. */
 export const assignment = /(?<=^|\s)([A-Z_][A-Z\d_]*)(=["']?)([^\s"'$;]+)/g;
 
+/** Returns the command with these values for the variables that `assignmentsIn` finds. */
+export function withAssignments(command: string, values: Readonly<Record<string, string>>): string {
+  const assigned = assignmentsIn(command);
+  return Object.entries(values).reduce(
+    (text, [name, value]) =>
+      ['', '"', "'"].reduce((own, quote) => {
+        const written = quote === '' && /\s/.test(value) ? JSON.stringify(value) : value;
+        return own.replaceAll(`${name}=${quote}${assigned[name]}`, () => `${name}=${quote}${written}`);
+      }, text),
+    command,
+  );
+}
+
 /** Returns the variables that a command sets to literal values. */
 export function assignmentsIn(command: string): EnvironmentVariables {
   const flags = envFlagsIn(command).map((word) => /^(\w+)(=)([^$].*)/s.exec(word));

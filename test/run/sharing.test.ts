@@ -247,6 +247,13 @@ describe.each<[string, () => RunOptions]>([
       expect([envOf(run, 'web')?.['DB'], run?.commandEnvironment({})['DB']]).toEqual([value, value]);
     });
 
+    it('also leads an assignment in a command to the copy', async () => {
+      write({ Procfile: 'db: DB=sqlite:///store printenv DB', '.env': '' });
+      const command = (await openTest())?.supervisor.processes[0]?.spec.command ?? '';
+      const copy = execFileSync('sh', ['-c', command], { encoding: 'utf8' }).trim().replace('sqlite:///', '');
+      expect([copy, readFileSync(copy, 'utf8')]).toEqual([expect.stringContaining('clusterctl-run-'), content]);
+    });
+
     it('makes no copy for only some of its entries', async () => {
       write(consent);
       expect(await openTest()).toBeNull();

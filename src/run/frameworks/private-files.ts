@@ -14,6 +14,7 @@ import { ownFilesBelow, readOwnFile } from '../../base/own-files.ts';
 import { isWithin } from '../../base/paths.ts';
 import { qualifier } from '../../base/qualifier.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { withAssignments } from '../../base/shown-url.ts';
 import { resolveLinks } from '../../faults/disk/folder.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { readIfThere } from '../../supervisor/small-files.ts';
@@ -23,7 +24,14 @@ import { programsFolder } from '../programs.ts';
 import type { Report } from '../report.ts';
 import { ciRemedy, sharesAllData, sharesData } from '../sharing/consent.ts';
 import { hasOnlyTestData } from '../sharing/data-records.ts';
-import { hasContent, isSqlite, isWritable, namedPaths, withMovedPaths } from '../sharing/databases.ts';
+import {
+  hasContent,
+  isSqlite,
+  isWritable,
+  namedPaths,
+  pathAssignmentsIn,
+  withMovedPaths,
+} from '../sharing/databases.ts';
 import { copiesFolder, copyData, copyPathOf, type DataKind } from './copies.ts';
 import { django } from './django.ts';
 import type { Framework, Loader } from './framework.ts';
@@ -109,9 +117,10 @@ export class PrivateFiles {
       ...this.#hookVariables(base, this.#frameworks, name),
     });
     const ofCheck = Object.entries(added({ ...env, ...readyEnv })).filter(([key]) => readyEnv && key in readyEnv);
+    const command = withAssignments(this.#withEmptyFolder(spec), this.#movedIn(pathAssignmentsIn(spec.command), cwd));
     return {
       ...spec,
-      command: this.#loadersOf(this.#frameworks).reduce(withLoader, this.#withEmptyFolder(spec)),
+      command: this.#loadersOf(this.#frameworks).reduce(withLoader, command),
       env: { ...env, ...added(env) },
       ...(readyEnv && { readyEnv: { ...readyEnv, ...Object.fromEntries(ofCheck) } }),
     };

@@ -28,7 +28,7 @@ export class Preloads {
 
   /** Copies the files, because those of the single executable are not on disk. */
   static async open(standIns: StandIns, judge: CallJudge): Promise<Preloads> {
-    const source = join(programsFolder, 'preload');
+    const source = join(__dirname, 'preload');
     for (const name of ownFilesBelow(source))
       writeFileSync(join(standIns.folder, name), readOwnFile(join(source, name)));
     return new Preloads(standIns.folder, await standIns.listenOnPath((socket) => serve(socket, judge)));

@@ -1,8 +1,11 @@
 /** Recognizes the files and folders of databases, and finds the paths that a variable may name. */
+
 import { closeSync, lstatSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { isWithin } from '../../base/paths.ts';
+import { assignmentsIn } from '../../base/shown-url.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { resolveLinks } from '../../faults/disk/folder.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
@@ -159,12 +162,18 @@ export function lastWriteMs(path: string): number {
 export function namedPaths({
   env,
   cwd,
-}: Pick<ProcessSpec, 'env' | 'cwd'>): readonly (readonly [variable: string, path: string])[] {
-  return Object.entries(env).flatMap(([variable, value = '']) =>
+  command,
+}: Pick<ProcessSpec, 'env' | 'cwd' | 'command'>): readonly (readonly [variable: string, path: string])[] {
+  return Object.entries({ ...env, ...pathAssignmentsIn(command) }).flatMap(([variable, value = '']) =>
     pathsIn(value, cwd)
       .filter((path) => (value !== process.env[variable] || isWithin(cwd, path)) && !isInCache(path, cwd))
       .map((path) => [variable, path] as const),
   );
+}
+
+/** Returns none after a `cd`, which changes the meaning of a relative path. Pure. */
+export function pathAssignmentsIn(command: string): EnvironmentVariables {
+  return /\bcd\s/.test(command) ? {} : assignmentsIn(command);
 }
 
 /** The folders above a project say nothing about its files. */

@@ -3,7 +3,9 @@ import { realPath } from '../../supervisor/control/path.ts';
 import type { Holdings } from '../../supervisor/control/protocol.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { isEventCheck } from '../../supervisor/ready/check.ts';
+import { nextRefusal } from '../frameworks/next.ts';
 import { type CopyPort, portsNamedBy, readyCheckRefusal, stopRefusal } from './address-rules.ts';
+import { sharesAllData, sharesData } from './consent.ts';
 import { askDevelopment, askPorts, type DevelopmentRun, holderOf, unknownHoldingsText } from './development.ts';
 import { commandDigestOf, stopDigestOf } from './holdings.ts';
 
@@ -24,7 +26,7 @@ export class DevelopmentCopies {
 
   /** Resolves to why the process must not start beside development, or to null. */
   async refusalOf(spec: ProcessSpec): Promise<string | null> {
-    return (await this.#stopRefusal(spec)) ?? this.#readyCheckRefusal(spec);
+    return (await this.#stopRefusal(spec)) ?? (await this.#buildFolderRefusal(spec)) ?? this.#readyCheckRefusal(spec);
   }
 
   /** Resolves to the ports of the development copies of this process. */
@@ -55,6 +57,11 @@ export class DevelopmentCopies {
       );
     const unknown = spec.stop?.includes('$') ? null : unknownHoldingsText(runs);
     return unknown && stopRefusal(spec.entry, `it is the same in every run; ${unknown}`);
+  }
+
+  async #buildFolderRefusal(spec: ProcessSpec): Promise<string | null> {
+    const refusal = sharesData(spec) || sharesAllData() ? null : nextRefusal(spec.entry, spec.command);
+    return refusal !== null && holderOf(await this.runs, isCopyOf(spec)) !== null ? refusal : null;
   }
 
   /** A worker's check may ask its database, and a check may go through a proxy. Neither is a copy of the entry itself. */

@@ -1,6 +1,6 @@
 /** Replaces the addresses of development's servers in variables and commands with those that a test has in their place. Pure. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { assignmentsIn } from '../../base/shown-url.ts';
+import { assignmentsIn, withAssignments } from '../../base/shown-url.ts';
 import { isOurs } from '../env-file/template.ts';
 import type { Address } from '../participant.ts';
 import { portMax } from '../plan.ts';
@@ -67,15 +67,7 @@ export function movedVariables(
 
 /** Changes URLs, and assignments such as `DB_PORT=5432`. */
 export function movedCommand(command: string, moves: readonly Move[]): string {
-  const assigned = assignmentsIn(command);
-  return Object.entries(movedVariables(assigned, moves)).reduce(
-    (text, [name, value]) =>
-      ['', '"', "'"].reduce(
-        (own, quote) => own.replaceAll(`${name}=${quote}${assigned[name]}`, () => `${name}=${quote}${value}`),
-        text,
-      ),
-    movedUrls(command, moves),
-  );
+  return withAssignments(movedUrls(command, moves), movedVariables(assignmentsIn(command), moves));
 }
 
 /** Returns the addresses of this machine or of others that a value holds: as a whole, or in URLs within it. */

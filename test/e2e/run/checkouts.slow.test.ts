@@ -125,3 +125,12 @@ it.concurrent('commands find their runs after two checkouts swap names, and afte
   await succeed('one', 'mv Procfile Procfile.dev && ln -s Procfile.dev Procfile');
   test.expect(await pidIn('one')).toBe(two);
 });
+
+it.concurrent('a test of next dev is refused beside start, but not in a second checkout', async (test) => {
+  const files = { Procfile: 'web: sh ./next dev', next: 'exec sleep 1000' };
+  const inFolder = (folder: string) => Object.entries(files).map(([name, text]) => [`${folder}/${name}`, text]);
+  const { succeed, attempt } = machine(test, Object.fromEntries([...inFolder('one'), ...inFolder('two')]));
+  await succeed('one', start);
+  test.expect(await attempt('one', 'clusterctl test -- true')).toMatch(/both would write \.next.*exit 1$/s);
+  await succeed('two', 'clusterctl test -- true');
+});
