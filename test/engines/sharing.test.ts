@@ -110,7 +110,11 @@ it.concurrent.for([
   ['a script as its check', fixed],
   ['no check', {}],
 ] as const)('the command does not run while a container with %s fails to get its port', async ([, files], test) => {
-  const project = await develop(test, { ...files, Procfile: runWith('-p 127.0.0.1:@PORT:6379') });
+  const project = await develop(test, {
+    ...files,
+    '.env': 'PUBLISHED=@PORT',
+    Procfile: runWith('-p 127.0.0.1:$PUBLISHED:6379'),
+  });
   await project.expectRefusal(/cache exited with code 125/);
 });
 

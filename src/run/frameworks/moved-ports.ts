@@ -72,7 +72,11 @@ export class MovedPorts {
   /** Names the line of each command that still has a port at which `start` runs the same entry. */
   async reportUnmoved(all: readonly ProcessSpec[], { options }: RunPlan, copies: DevelopmentCopies): Promise<void> {
     for (const spec of options.isIsolated && options.members === null ? all : []) {
-      const named = (spec.command.match(/\b\d{4,5}\b/g) ?? []).map(Number);
+      // The default in `${PORT:-3000}` is not used.
+      const command = spec.command.replace(/\$\{(\w+):?[-=][^}]*\}/g, (text, name: string) =>
+        spec.env[name] ? '' : text,
+      );
+      const named = (command.match(/\b\d{4,5}\b/g) ?? []).map(Number);
       const isOpen = named.length > 0 && spec.endpoint === null && this.#moves.get(spec.name) == null;
       const copy = isOpen ? (await copies.portsOf(spec)).find(({ port }) => named.includes(port)) : undefined;
       if (copy === undefined) continue;

@@ -2,6 +2,7 @@
 import { execa } from 'execa';
 import { it } from 'vitest';
 import { needsGit } from '../../support/git.ts';
+import { freePorts } from '../../support/ports.ts';
 import { until } from '../../support/until.ts';
 import { commitAll, machine } from './checkouts.ts';
 
@@ -133,4 +134,15 @@ it.concurrent('a test of next dev is refused beside start, but not in a second c
   await succeed('one', start);
   test.expect(await attempt('one', 'clusterctl test -- true')).toMatch(/both would write \.next.*exit 1$/s);
   await succeed('two', 'clusterctl test -- true');
+});
+
+it.concurrent("a test names the line with the port of start, unless that is only a variable's default", async (test) => {
+  const [port] = await freePorts(1);
+  const server = "require('net').createServer().listen(process.argv[2])";
+  const files = { 'shop/server.cjs': server, 'shop/clusterctl.yaml': 'processes: { web: { ready: port } }' };
+  const { succeed, attempt } = machine(test, { ...files, 'shop/Procfile': `web: node server.cjs \${PORT:-${port}}` });
+  await succeed('shop', `clusterctl start --detach --base-port ${port} && clusterctl wait`);
+  await succeed('shop', 'clusterctl test -- true');
+  await succeed('shop', `echo 'web: node server.cjs ${port}' > Procfile; rm clusterctl.yaml`);
+  test.expect(await attempt('shop', 'clusterctl test -- true')).toMatch(/Procfile:1: web has port \d+.*exit 1$/s);
 });
