@@ -22,8 +22,8 @@ const details = `Runs CMD when all processes are ready, and exits with the code 
 124 if they are not ready within --timeout. A failure prints the last faults,
 exits and lines of the processes. Each run has its own state folder and free
 ports, which CMD finds in variables: clusterctl help variables.
-It gets a private PostgreSQL and Redis. A test that would change other data
-of development is refused.
+It gets a private PostgreSQL, MySQL and Redis. A test that would change other
+data of development is refused.
 Env files reach only the processes; for CMD too, write -- clusterctl exec CMD.`;
 
 /** The run is named by its own state folder, and lasts as long as the command. */

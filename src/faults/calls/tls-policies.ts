@@ -1,4 +1,4 @@
-/** Decides on which links the relay may decline PostgreSQL's optional TLS, and remembers the links that require TLS. */
+/** Decides on which links the relay may decline the optional TLS of a database, and remembers the links that require TLS. */
 import type { Socket } from 'node:net';
 import type { CallRecord } from '../model/call.ts';
 import { OptionalTls } from '../protocols/postgres/optional-tls.ts';
@@ -38,11 +38,15 @@ export class TlsPolicies {
         return this.whyKept(ends, socket) === null;
       },
       onRequired: (requiredBy) => {
-        if (this.#requiredBy(ends) === null)
-          this.fallbacks.push({ caller: ends.caller, server: ends.server, requiredBy });
+        this.noteRequired(ends, requiredBy);
         onRequired?.(requiredBy);
       },
     });
+  }
+
+  /** Call this when a connection has failed for lack of TLS. */
+  noteRequired(ends: Ends, requiredBy: TlsFallback['requiredBy']): void {
+    if (this.#requiredBy(ends) === null) this.fallbacks.push({ caller: ends.caller, server: ends.server, requiredBy });
   }
 
   #requiredBy({ caller, server }: Ends): TlsFallback['requiredBy'] | null {

@@ -1,5 +1,5 @@
 /**
- * Imitates a managed failover of PostgreSQL or Redis, after which the server's name still leads to the old primary. The
+ * Imitates a managed failover of PostgreSQL, MySQL or Redis, after which the server's name still leads to the old primary. The
  * relay resets the open connections, and makes the connections that are opened before the heal read-only for as long as
  * they live.
  */
@@ -27,7 +27,7 @@ const example = '--link web=db';
 export const stalePrimary: FaultKind<StalePrimaryCommand> = {
   type: 'stale-primary',
   usage: 'stale-primary',
-  summary: 'Fail PostgreSQL or Redis over: new connections stay read-only',
+  summary: 'Fail a database over: new connections stay read-only',
   example: `stale-primary ${example} --for 3s`,
   operands: 'flags',
   flags: { link: scopeFlags.link, member: scopeFlags.member },
@@ -54,7 +54,7 @@ export const stalePrimary: FaultKind<StalePrimaryCommand> = {
     const links = plan.value.links?.filter(({ from, to }) => !members.includes(from) && !members.includes(to)) ?? [];
     if (links.length > 0) return ok({ ...plan.value, links, targets: endsOf(links) });
     return err(
-      `stale-primary works only on PostgreSQL and Redis, not on etcd: name the links to such a server, as in ${example}`,
+      `stale-primary works only on PostgreSQL, MySQL and Redis, not on etcd: name the links to such a server, as in ${example}`,
     );
   },
 

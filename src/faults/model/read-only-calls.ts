@@ -7,23 +7,27 @@ import { hasLink } from './link-resolver.ts';
 
 const withoutTls = 'connect without TLS for the test';
 
-const obstacleTexts: Readonly<Record<ReadOnlyObstacle, (caller: string, server: string) => string>> = {
-  mysql: (caller, server) =>
-    `${caller} talks to ${server} in MySQL's protocol, and only PostgreSQL and Redis can be made read-only`,
-  other: (caller, server) => `${caller} talks to ${server} in another protocol than that of PostgreSQL or Redis`,
-  encrypted: (caller, server) => `the connections from ${caller} to ${server} are encrypted: ${withoutTls}`,
-  'caller-requires-tls': (caller, server) =>
-    `${caller} requires TLS to ${server}: use sslmode=prefer or disable for the test`,
-  'server-requires-tls': (caller, server) =>
-    `${server} has refused the login of ${caller} without TLS: allow that login in pg_hba.conf for the test`,
-  'remote-tls': (caller, server) =>
-    `${caller} uses TLS to ${server}, and the relay declines TLS only on loopback: use sslmode=disable for the test`,
-  'parameter-not-taken': (caller, server) =>
-    `${server} has not taken default_transaction_read_only from the login of ${caller}, as with a connection pooler: connect to PostgreSQL itself for the test`,
-  'made-writable': (caller, server) =>
-    `${caller} has turned default_transaction_read_only off on ${server} in a way that the relay cannot see, as in a function`,
-  unreadable: (caller, server) => `the relay could not read a connection from ${caller} to ${server} to its end`,
-};
+const obstacleTexts: Readonly<Record<ReadOnlyObstacle, (caller: string, server: string, isMysql: boolean) => string>> =
+  {
+    mysql: (caller, server) =>
+      `${caller} has talked to ${server} in MySQL's protocol, which that release could not make read-only`,
+    other: (caller, server) =>
+      `${caller} talks to ${server} in another protocol than that of PostgreSQL, MySQL or Redis`,
+    encrypted: (caller, server) => `the connections from ${caller} to ${server} are encrypted: ${withoutTls}`,
+    'caller-requires-tls': (caller, server, isMysql) =>
+      `${caller} requires TLS to ${server}: ${isMysql ? "make TLS optional for the test, and let the driver fetch the server's public key" : 'use sslmode=prefer or disable for the test'}`,
+    'server-requires-tls': (caller, server, isMysql) =>
+      `${server} has refused the login of ${caller} without TLS: allow that login ${isMysql ? '' : 'in pg_hba.conf '}for the test`,
+    'remote-tls': (caller, server, isMysql) =>
+      `${caller} uses TLS to ${server}, and the relay declines TLS only on loopback: ${isMysql ? withoutTls : 'use sslmode=disable for the test'}`,
+    'statement-refused': (caller, server) =>
+      `${server} has refused to make a session of ${caller} read-only, as for an expired password or behind a proxy: connect to MySQL itself for the test`,
+    'parameter-not-taken': (caller, server) =>
+      `${server} has not taken default_transaction_read_only from the login of ${caller}, as with a connection pooler: connect to PostgreSQL itself for the test`,
+    'made-writable': (caller, server) =>
+      `${caller} has turned default_transaction_read_only off on ${server} in a way that the relay cannot see, as in a function`,
+    unreadable: (caller, server) => `the relay could not read a connection from ${caller} to ${server} to its end`,
+  };
 
 /** Returns the calls between the ends of these links, whichever end has opened the connections. */
 export function callsOn(links: readonly Link[], calls: readonly CallFacts[]): readonly CallFacts[] {
@@ -35,14 +39,15 @@ export function callsOn(links: readonly Link[], calls: readonly CallFacts[]): re
 
 /** Returns why the protocol of a call rules out read-only connections, or null if it does not, or is still unknown. */
 export function whyUnsupported({ caller, server, protocol }: CallFacts): string | null {
-  if (protocol === undefined || protocol === 'postgres' || protocol === 'redis') return null;
-  return obstacleTexts[protocol](caller, server);
+  return protocol === 'other' || protocol === 'encrypted' ? obstacleTexts[protocol](caller, server, false) : null;
 }
 
 /** Returns why the last `stale-primary` has missed connections of this call, or null if the fault has missed none. */
 export function whyMissed(call: CallFacts): string | null {
   const obstacle = call.readOnly?.obstacle;
-  return obstacle === undefined ? whyUnsupported(call) : obstacleTexts[obstacle](call.caller, call.server);
+  return obstacle === undefined
+    ? whyUnsupported(call)
+    : obstacleTexts[obstacle](call.caller, call.server, call.protocol === 'mysql');
 }
 
 /**

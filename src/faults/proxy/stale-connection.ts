@@ -8,6 +8,8 @@ import type { TlsPolicies, TlsReason } from '../calls/tls-policies.ts';
 import type { CallRecord } from '../model/call.ts';
 import type { Direction } from '../model/link-backend.ts';
 import { noBytes } from '../protocols/frame-rewriter.ts';
+import { isMysql } from '../protocols/mysql/packets.ts';
+import { ReplicaFilter } from '../protocols/mysql/replica.ts';
 import { protocolOfRequest } from '../protocols/opening.ts';
 import { type OptionalTls, sslRefusal } from '../protocols/postgres/optional-tls.ts';
 import { StandbyFilter } from '../protocols/postgres/standby.ts';
@@ -32,7 +34,8 @@ export class StaleConnection {
   #filter: ReadOnlyFilter | null = null;
   /** The caller's first bytes, while they fit several protocols. There are at most 13. */
   #start: Buffer = noBytes;
-  #tls: OptionalTls | null = null;
+  /** What notices a caller that leaves for lack of TLS. */
+  #tls: Pick<OptionalTls, 'callerClosed'> | null = null;
 
   constructor(options: StaleOptions) {
     this.#options = options;
@@ -41,7 +44,10 @@ export class StaleConnection {
   /** Returns the bytes that take the place of this chunk. There may be none. */
   filter(direction: Direction, chunk: Buffer): Buffer {
     if (this.#filter !== null) return this.#filter[direction](chunk);
-    // The servers that can be imitated never send first.
+    if (direction === 'down' && this.#start.length === 0 && isMysql(chunk)) {
+      this.#filter = this.#mysqlFilter();
+      return this.#filter.down(chunk);
+    }
     if (direction === 'down') {
       this.#stopWaiting();
       return chunk;
@@ -69,19 +75,39 @@ export class StaleConnection {
 
   #standbyFilter(): ReadOnlyFilter {
     const { ends, serverSocket, tls, listener, send } = this.#options;
-    this.#tls = tls.optionalTlsFor(ends, serverSocket, (reason) => listener.onObstacle(tlsObstacles[reason]));
+    const optionalTls = tls.optionalTlsFor(ends, serverSocket, (reason) => listener.onObstacle(tlsObstacles[reason]));
+    this.#tls = optionalTls;
     const filter: ReadOnlyFilter = new StandbyFilter({
       ...listener,
-      tls: this.#tls,
+      tls: optionalTls,
       // The caller sends nothing until it has the response, so no bytes can overtake these bytes.
       onSslRequest: (request, declines) =>
         void declines.then((isDeclined) => (isDeclined ? send('down', filter.down(sslRefusal)) : send('up', request))),
-      onEncrypted() {
-        const reason = tls.whyKept(ends, serverSocket);
-        listener.onObstacle(reason === null ? 'encrypted' : tlsObstacles[reason]);
-      },
+      onEncrypted: () => this.#noteEncrypted(),
     });
     return filter;
+  }
+
+  #mysqlFilter(): ReadOnlyFilter {
+    const { ends, serverSocket, tls, listener, send } = this.#options;
+    const filter = new ReplicaFilter({
+      ...listener,
+      declinesTls: tls.whyKept(ends, serverSocket) === null,
+      onTlsRequired(by) {
+        tls.noteRequired(ends, by);
+        listener.onObstacle(tlsObstacles[by]);
+      },
+      onEncrypted: () => this.#noteEncrypted(),
+      send: (bytes) => send('up', bytes),
+    });
+    this.#tls = filter;
+    return filter;
+  }
+
+  #noteEncrypted(): void {
+    const { ends, serverSocket, tls, listener } = this.#options;
+    const reason = tls.whyKept(ends, serverSocket);
+    listener.onObstacle(reason === null ? 'encrypted' : tlsObstacles[reason]);
   }
 
   /** The replica claims to follow the address that the caller has dialled, where the new primary is after the heal. */

@@ -41,7 +41,7 @@ export class StalePrimary {
 
   /** `other` is no obstacle here, because a database may have a second port, as for its metrics. */
   #obstacleOf({ protocol, isEncrypted }: Opening, serverSocket: Socket): ReadOnlyObstacle | null {
-    if (protocol === 'mysql' || protocol === 'encrypted') return protocol;
+    if (protocol === 'encrypted') return protocol;
     const reason = isEncrypted ? this.#tls.whyKept(this.#ends, serverSocket) : null;
     return reason === null ? null : tlsObstacles[reason];
   }

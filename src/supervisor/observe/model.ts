@@ -259,6 +259,7 @@ export interface ReadOnlyFacts {
 }
 
 export const readOnlyObstacles = [
+  // Only recordings of 0.12.0 and earlier have this.
   'mysql',
   'other',
   'encrypted',
@@ -266,6 +267,7 @@ export const readOnlyObstacles = [
   'server-requires-tls',
   'remote-tls',
   'parameter-not-taken',
+  'statement-refused',
   'made-writable',
   'unreadable',
 ] as const;

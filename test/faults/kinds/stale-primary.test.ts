@@ -25,7 +25,6 @@ function admitted(calls: readonly CallFacts[], active: readonly ReturnType<typeo
 }
 
 it.each([
-  ['mysql', "web talks to db in MySQL's protocol"],
   ['encrypted', 'the connections from web to db are encrypted'],
   ['other', 'web talks to db in another protocol'],
 ] as const)('is refused on a link with the protocol %s', (protocol, cause) => {

@@ -49,7 +49,7 @@ it.each([
   ['partition --link client=db', /^client and db have no link/],
   ['partition --isolate etcd', /^etcd means several members/],
   ['rate 1K', /works only on links through the relay/],
-  ['stale-primary --link web.1=etcd', /only on PostgreSQL and Redis, not on etcd/],
+  ['stale-primary --link web.1=etcd', /only on PostgreSQL, MySQL and Redis, not on etcd/],
   ['stale-primary db', /name the links, as in --link web=db or --member db/],
   ['cut-after 0 --member etcd1', /works only on links through the relay/],
   ['rate 0 --member db', /invalid rate 0/],

@@ -20,11 +20,32 @@ export const command = {
   resetConnection: 31,
   bulkExecute: 250,
 } as const;
+export const capability = {
+  foundRows: 2,
+  compress: 0x20,
+  ssl: 0x800,
+  deprecateEof: 1 << 24,
+  zstd: 1 << 26,
+  queryAttributes: 1 << 27,
+} as const;
 /** In MariaDB, this id means the statement that was prepared last. */
 export const lastStatementId = 0xffff_ffff;
 
 export function isMysql(greeting: Buffer): boolean {
   return greeting.toString('latin1', 1, 5) === '\0\0\0\n';
+}
+
+/** Returns where a greeting has the lower and the upper half of its capabilities, which is behind the server's version. */
+export function capabilityOffsets(greeting: Buffer): readonly [number, number] {
+  const versionEnd = greeting.indexOf(0, headerBytes);
+  return [versionEnd + 14, versionEnd + 19];
+}
+
+/** `body` is in Latin-1, and shorter than that of a full packet. */
+export function packetOf(sequence: number, body: string): Buffer {
+  const header = Buffer.from([0, 0, 0, sequence]);
+  header.writeUIntLE(body.length, 0, 3);
+  return Buffer.concat([header, Buffer.from(body, 'latin1')]);
 }
 
 export interface Packet {

@@ -30,6 +30,13 @@ export function readParameters(body: Cursor, count: number, hasNames: boolean, s
   });
 }
 
+/** Moves `body` behind the attributes with which a query begins. */
+export function afterAttributes(body: Cursor): Cursor {
+  const [count, _sets] = [body.lengthEncoded(), body.lengthEncoded()];
+  readParameters(body, count, true, { types: [], streamed: new Set() });
+  return body;
+}
+
 function textOf(type: number, bytes: Buffer): string {
   if (type === typeCode.timestamp || type === typeCode.dateTime) return binaryTimestamp;
   if (type === typeCode.long && bytes.length === 4) return String(bytes.readInt32LE());

@@ -1,6 +1,6 @@
 import { Cursor } from '../sql/cursor.ts';
 import type { Packet } from './packets.ts';
-import { fullPacketBytes, headerBytes } from './packets.ts';
+import { command, fullPacketBytes, headerBytes } from './packets.ts';
 
 const marker = { ok: 0, localFile: 0xfb, eof: 0xfe, error: 0xff } as const;
 /** MariaDB reports progress in an error packet with this code. */
@@ -14,6 +14,29 @@ export const serverStatus = {
 
 /** What a command gets: results, rows without columns, a prepared statement, a login dialogue, or one packet. */
 export type ResponseShape = 'results' | 'rows' | 'prepared' | 'login' | 'packet';
+
+/** `ResultReader` needs no more of a packet. */
+export const responseHeadBytes = 256;
+
+const shapes: ReadonlyMap<number, ResponseShape | null> = new Map([
+  [command.query, 'results'],
+  [command.execute, 'results'],
+  [command.bulkExecute, 'results'],
+  [command.prepare, 'prepared'],
+  [command.fetch, 'rows'],
+  [command.fieldList, 'rows'],
+  [command.changeUser, 'login'],
+  [command.resetConnection, 'login'],
+  [command.sendLongData, null],
+  [command.close, null],
+  [command.quit, null],
+]);
+
+/** Returns null for a command without a response. */
+export function shapeOf(code: number): ResponseShape | null {
+  const shape = shapes.get(code);
+  return shape === undefined ? 'packet' : shape;
+}
 
 export interface Success {
   readonly type: 'ok' | 'rows';

@@ -5,23 +5,14 @@ import { type Statement, StatementParser, type StatementPlan, unknownStatement }
 import { refuse, Transaction } from '../sql/transaction.ts';
 import type { WriteContext } from '../write-context.ts';
 import { type CallLog, enqueue, inspectedBytesMax, unreadableDatabase, type WriteReader } from '../write-reader.ts';
-import { command, headerBytes, lastStatementId, packetReader } from './packets.ts';
-import { type ParameterState, readParameters } from './parameters.ts';
-import { type ResponseShape, ResultReader, type Success, serverStatus } from './results.ts';
+import { capability, capabilityOffsets, command, headerBytes, lastStatementId, packetReader } from './packets.ts';
+import { afterAttributes, type ParameterState, readParameters } from './parameters.ts';
+import { type ResponseShape, ResultReader, responseHeadBytes, type Success, serverStatus, shapeOf } from './results.ts';
 import { withInsertion, writtenRows } from './rows.ts';
 
-const capability = {
-  foundRows: 2,
-  compress: 0x20,
-  ssl: 0x800,
-  deprecateEof: 1 << 24,
-  zstd: 1 << 26,
-  queryAttributes: 1 << 27,
-} as const;
 const syntaxError = 1064;
 /** A changed snapshot, a full lock table and a deadlock. Other errors undo only their statement. */
 const rollbackErrors = [1020, 1206, 1213];
-const responseHeadBytes = 256;
 
 interface Prepared extends ParameterState {
   readonly plan: StatementPlan;
@@ -53,9 +44,8 @@ export class MysqlReader implements WriteReader {
     this.#context = context;
     this.#parser = new StatementParser('mysql', context);
     this.#transaction = new Transaction(context);
-    // The two halves are at fixed distances behind the server's version.
-    const versionEnd = greeting.indexOf(0, headerBytes);
-    this.#capabilities = greeting.readUInt16LE(versionEnd + 14) | (greeting.readUInt16LE(versionEnd + 19) << 16);
+    const [lower, upper] = capabilityOffsets(greeting);
+    this.#capabilities = greeting.readUInt16LE(lower) | (greeting.readUInt16LE(upper) << 16);
   }
 
   up(chunk: Buffer, call: CallLog): void {
@@ -129,22 +119,19 @@ export class MysqlReader implements WriteReader {
       case command.close:
         this.#prepared.delete(body.uintLE(4));
         return null;
-      case command.quit:
-        return null;
       case command.changeUser:
       case command.resetConnection:
         return { call, shape: 'login', statements: [{ type: 'rollback' }] };
-      default:
-        return { call, shape: code === command.fetch || code === command.fieldList ? 'rows' : 'packet' };
+      default: {
+        const shape = shapeOf(code);
+        return shape === null ? null : { call, shape };
+      }
     }
   }
 
   #query(body: Cursor): Statement[] {
-    if (this.#capabilities & capability.queryAttributes) {
-      const [count, _sets] = [body.lengthEncoded(), body.lengthEncoded()];
-      readParameters(body, count, true, { types: [], streamed: new Set() });
-    }
-    return this.#parser.parse(body.text()).map((plan) => this.#parser.bind(plan));
+    const sql = (this.#capabilities & capability.queryAttributes ? afterAttributes(body) : body).text();
+    return this.#parser.parse(sql).map((plan) => this.#parser.bind(plan));
   }
 
   #execution(body: Cursor, isBulk: boolean): Statement {

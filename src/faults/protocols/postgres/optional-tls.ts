@@ -58,6 +58,6 @@ export class OptionalTls {
 export function requiresTls(env: EnvironmentVariables, command: string): boolean {
   const settings = [command, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)];
   const required =
-    /(?:ssl[ _]?mode|channel_?binding)=["']?(?:require|verify|no-verify)|postgres\S*[?&]ssl=(?:true|1|require)/i;
+    /(?:ssl[ _-]?mode|channel_?binding)=["']?(?:require|verify|no-verify)|postgres\S*[?&]ssl=(?:true|1|require)/i;
   return settings.some((setting) => required.test(setting));
 }

@@ -1,5 +1,6 @@
 /** The frontend of a private MySQL or MariaDB. The copy has development's accounts and judges each login itself, so the bytes only pass through. */
 import { join } from 'node:path';
+import { packetOf } from '../../../faults/protocols/mysql/packets.ts';
 import type { Target } from '../../../supervisor/ports/quiet-check.ts';
 import type { Client, FrontendServer, RunningServer } from '../kind.ts';
 import { connectTo, splice } from '../sockets.ts';
@@ -44,8 +45,8 @@ function targetOf({ address, folder, dump }: RunningServer, prefersSocket: boole
 
 /** It takes the place of the greeting. */
 function errorPacket(text: string): Buffer {
-  const packet = Buffer.concat([Buffer.from([0, 0, 0, 0, 0xff, 0, 0]), Buffer.from(text)]);
-  packet.writeUIntLE(packet.length - 4, 0, 3);
-  packet.writeUInt16LE(unknownError, 5);
-  return packet;
+  return packetOf(
+    0,
+    `\xff${String.fromCharCode(unknownError & 0xff, unknownError >> 8)}${Buffer.from(text).toString('latin1')}`,
+  );
 }

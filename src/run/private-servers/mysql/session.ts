@@ -29,6 +29,8 @@ export class Session {
     const connection = createConnection({
       ...('path' in target ? { socketPath: target.path } : target),
       ...(usesTls && { ssl: { rejectUnauthorized: false } }),
+      // The server is on this machine.
+      allowPublicKeyRetrieval: true,
       user: login.user,
       password: login.password,
       charset: 'utf8mb4',

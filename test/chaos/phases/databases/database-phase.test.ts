@@ -257,23 +257,16 @@ it('repeats an essential failover whose first try had no effect, as on a busy ma
 });
 
 it.each<[string, readonly CallFacts[]]>([
-  ["MySQL's protocol", [writes('web', 'db', { protocol: 'mysql' })]],
   ['finds the primary by itself', [writes('web', 'db', { findsPrimary: true })]],
   [
     'Sentinel',
     [writes('web', 'db', { protocol: 'redis' }), { ...call('web', 'cache'), protocol: 'redis', findsPrimary: true }],
   ],
-])(
-  'a managed failover that would blame a correct program, or cannot work, is only a hint: %s',
-  async (reason, calls) => {
-    const { outcome, caveats, scripts } = await search(() => [], undefined, calls);
-    expect([outcome, caveats]).toEqual([
-      'passed',
-      [expect.stringMatching(`failover of db was not tried: .*${reason}`)],
-    ]);
-    expect(faultsOf(scripts).join()).not.toContain('stale-primary');
-  },
-);
+])('a managed failover that would blame a correct program is only a hint: %s', async (reason, calls) => {
+  const { outcome, caveats, scripts } = await search(() => [], undefined, calls);
+  expect([outcome, caveats]).toEqual(['passed', [expect.stringMatching(`failover of db was not tried: .*${reason}`)]]);
+  expect(faultsOf(scripts).join()).not.toContain('stale-primary');
+});
 
 const onlyDatabases = 'actions: { action: { exec: order } }\nexplore: { only: [stale-primary] }';
 const both = [writes('web', 'db'), writes('worker', 'db')];
@@ -401,4 +394,9 @@ it.each([
   // Two copies without faults come before any two trials.
   expect(faultsOf(scripts).slice(0, 3).toSorted()).toEqual(['', '', 'stale-primary --link web=db']);
   expect(faultsOf(scripts)[0]).toBe(faults);
+});
+
+it('a MySQL gets a managed failover too', async () => {
+  const { scripts } = await search(() => [], undefined, [writes('web', 'db', { protocol: 'mysql' })]);
+  expect(faultsOf(scripts).join()).toContain('stale-primary');
 });
