@@ -35,7 +35,8 @@ const common = {
   ...(wrapper && { env: offlineEnv }),
   setupFiles: recordsResults ? ['test/support/runner/file-cpu-time.ts', 'test/support/runner/count-starts.ts'] : [],
   // Keeping transformed modules saves a third of the next run of one file. The global setup may reinstall node_modules.
-  experimental: { fsModuleCache: true, fsModuleCachePath: 'tmp/module-cache' },
+  fsModuleCache: true,
+  fsModuleCachePath: 'tmp/module-cache',
   // What `.slow` in the name does for a file, the tag `slow` does for one test. .ci/run leaves the tag `deep` to .ci/deep.
   tags: [{ name: 'slow', ...(!runsSlow && { skip: true }) }, { name: 'deep' }],
   // Most tests of programs wait half of the time. Projects overlap only if they have the same number of workers.

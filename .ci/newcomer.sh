@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# newcomer.sh NODE_FOLDER [FILTER…]: runs plain `npm test` as an ordinary user, with the Node in NODE_FOLDER, in a copy of the checkout whose
-# path has a space. The copy has node_modules, but no build. Needs root.
+# newcomer.sh [FILTER…]: runs plain `npm test` as an ordinary user, in a copy of the checkout whose path has a space.
+# The copy has node_modules, but no build. Needs root.
 set -euo pipefail
 home=$(mktemp -d)
 results=$home/results
@@ -12,7 +12,7 @@ mkdir "$home/my project"
 touch "$home/my project/node_modules/.package-lock.json"
 chown -R nobody: "$home"
 cd "$home/my project"
-node_folder=$1 && shift
+node_folder=$(dirname "$(command -v node)")
 # A filter that contains `test/` would add the slow tests.
 setpriv --reuid=nobody --regid=nogroup --clear-groups \
   env -i HOME="$home" PATH="$node_folder:/usr/bin:/bin" LANG=C.UTF-8 ${CI_RESULTS:+CI_RESULTS="$results"} npm test -- "${@#test/}"

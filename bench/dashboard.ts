@@ -318,7 +318,7 @@ function countLines(below: string): number {
     const descriptor = openSync(join(entry.parentPath, entry.name), 'r');
     // The end of the buffer may be the beginning of a mark, so it is searched again together with what follows.
     let held = 0;
-    for (let read = -1; read !== 0; ) {
+    for (let read = -1; read !== 0;) {
       read = readSync(descriptor, buffer, held, buffer.length - held, null);
       const bytes = buffer.subarray(0, held + read);
       for (let from = bytes.indexOf(mark); from >= 0; from = bytes.indexOf(mark, from + mark.length)) count++;

@@ -80,7 +80,7 @@ async function start(program: string, directory: string): Promise<{ child: Child
 
 async function fill(session: ClientHttp2Session, keys: number): Promise<void> {
   const value = Buffer.alloc(100, 'v');
-  for (let from = 0; from < keys; ) {
+  for (let from = 0; from < keys;) {
     const txns: Promise<void>[] = [];
     for (let i = 0; i < 16 && from < keys; i++) {
       const success = [];

@@ -4,7 +4,6 @@
  */
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { groupBy } from '../src/base/group-by.ts';
 import { callName } from '../src/chaos/call-sites.ts';
 import { writesText } from '../src/chaos/result/write-comparison.ts';
 import type { TrialMessage } from '../src/chaos/runner/actions/trial.ts';
@@ -52,7 +51,7 @@ function record(file: string, words: readonly string[]): void {
 function list(file: string): void {
   for (const stack of readRecording(file)) {
     console.log('The commits of a run without faults:');
-    for (const writes of groupBy(stack.faultless.at(-1)?.writes ?? [], ({ commit }) => commit).values())
+    for (const writes of Map.groupBy(stack.faultless.at(-1)?.writes ?? [], ({ commit }) => commit).values())
       console.log(`    ${writes[0]?.caller}: ${writesText(writes)}`);
     for (const run of stack.runs) {
       console.log(`run ${run.id} ${run.hasSucceeded ? 'succeeded' : 'failed'}; fault: ${run.fault}`);

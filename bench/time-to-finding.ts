@@ -12,7 +12,6 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { groupBy } from '../src/base/group-by.ts';
 import { seededRandom } from '../src/base/prng.ts';
 import type { CheckReport, ScenarioResult } from '../src/chaos/result/result.ts';
 import { readSequences } from '../src/chaos/sequence-files.ts';
@@ -101,7 +100,7 @@ function recordedIn(report: string): Durations {
       return outcome === 'passed' ? { kind: kindOf(JSON.stringify(steps)), durationMs } : [];
     });
   if (runs.length === 0) refuse(`invalid --record ${report}: it has no passed run; expected the folder of --report`);
-  const byKind = [...groupBy(runs, ({ kind }) => kind)].sort(([a], [b]) => a.localeCompare(b));
+  const byKind = [...Map.groupBy(runs, ({ kind }) => kind)].sort(([a], [b]) => a.localeCompare(b));
   return Object.fromEntries(
     byKind.map(([kind, same]) => [kind, Math.round(median(same.map((run) => run.durationMs)))]),
   );

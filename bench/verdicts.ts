@@ -1,6 +1,5 @@
 /** `npm run bench -- verdicts [FOLDER]` replays recorded searches of public applications, and prints the precision of the judge. */
 
-import { groupBy } from '../src/base/group-by.ts';
 import { passesOverDamage, type Score, scoreCorpus, scoreLines } from '../test/support/verdicts/corpus.ts';
 
 function rowOf(scores: readonly Score[]): Record<string, number> {
@@ -17,7 +16,7 @@ function rowOf(scores: readonly Score[]): Record<string, number> {
 }
 
 const scores = scoreCorpus(process.argv[2] ?? 'test/testdata/verdicts');
-const groups = [...groupBy(scores, ({ application }) => application), ['all', scores] as const];
+const groups = [...Map.groupBy(scores, ({ application }) => application), ['all', scores] as const];
 console.log(scores.flatMap(scoreLines).join('\n'));
 console.table(Object.fromEntries(groups.map(([name, group]) => [name, rowOf(group)])));
 console.log('goals: no pass over damage, nine of ten findings true, and at most one question for the median action');

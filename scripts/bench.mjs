@@ -18,7 +18,7 @@ await build({
   outfile,
   bundle: true,
   platform: 'node',
-  target: 'node20.19',
+  target: 'node26',
   format: 'esm',
   external: ['@lydell/node-pty'], // native
   // The sources look for the built programs beside their bundle.

@@ -144,8 +144,8 @@ const common = {
   // Native, and missing on some platforms.
   external: ['@lydell/node-pty', 'pg-native'],
   platform: 'node',
-  target: 'node20.19',
-  // CommonJS starts some milliseconds sooner than ESM on Node 20.
+  target: 'node26',
+  // CommonJS starts some milliseconds sooner than ESM.
   format: 'cjs',
   minifySyntax: true,
   minifyWhitespace: true,
@@ -154,8 +154,6 @@ const common = {
   metafile: true,
   define: {
     'process.env.CLUSTERCTL_VERSION': JSON.stringify(version),
-    // Node 21 to 22.2 lack this function.
-    'process.getBuiltinModule': 'require',
   },
   logLevel: 'warning',
 };
@@ -279,7 +277,7 @@ async function swapIn() {
   await rm(old, { recursive: true, force: true });
   await mkdir(join(root, 'dist.old'), { recursive: true });
   // Between the two renames, another build may have put its own folder there.
-  for (let swapped = false; !swapped; ) {
+  for (let swapped = false; !swapped;) {
     if (existsSync(final)) await rename(final, old).catch(ifCode('ENOENT'));
     swapped = await rename(dist, final).then(() => true, ifCode('ENOTEMPTY', 'EEXIST'));
     await rm(old, { recursive: true, force: true });

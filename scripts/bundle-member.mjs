@@ -20,7 +20,7 @@ export async function bundleMember(folder, edits) {
     outdir: folder,
     bundle: true,
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     format: 'cjs',
     supported: { 'dynamic-import': false },
     define: { 'process.env.CLUSTERCTL_VERSION': '"planted"' },

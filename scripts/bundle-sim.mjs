@@ -17,7 +17,7 @@ export async function bundleSim(outfile, edits = new Map(), options = {}) {
     outfile,
     bundle: true,
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     format: 'esm',
     // The global is a getter, which V8 calls at each use.
     banner: { js: "import { Buffer } from 'node:buffer';" },

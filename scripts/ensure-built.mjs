@@ -26,9 +26,8 @@ function run(command, args) {
   }
 }
 
-const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < 20 || (major === 20 && minor < 19)) {
-  console.error(`clusterctl: needs Node 20.19 or newer, this is ${process.versions.node}`);
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  console.error(`clusterctl: needs Node 26 or newer, this is ${process.versions.node}`);
   process.exit(1);
 }
 if (process.platform === 'win32') {

@@ -14,7 +14,6 @@ export async function writeLaunchers(folder, programs) {
     target: 'node12',
     format: 'cjs',
     minify: true,
-    define: { 'process.getBuiltinModule': 'require' },
     logLevel: 'warning',
   });
 }

@@ -141,7 +141,7 @@ async function kills(name) {
 async function search(name, bundle, members, mode) {
   const from = Number(values.from);
   const end = from + Number(values.seeds);
-  for (let next = from; next < end; ) {
+  for (let next = from; next < end;) {
     const kill = await firstFailure(bundle, next, end - next, members, mode);
     if (kill === null) return null;
     if (await passesClean(kill)) return { ...kill, seeds: kill.seed - from + 1 };

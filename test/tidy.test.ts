@@ -590,6 +590,12 @@ describe('the source tree', () => {
     },
   );
 
+  it('awaits each property test, which could not fail otherwise', () => {
+    const isUnawaited = (file: string) =>
+      /(?<!(?:await|return|=>)\s+)\bfc\.assert\(/.test(readFileSync(join(root, file), 'utf8'));
+    expect(allFiles.filter(isUnawaited)).toEqual([]);
+  });
+
   it('has no import cycles', () => {
     expect(cyclesAmong(allFiles, neededBy)).toEqual([]);
   });

@@ -32,7 +32,7 @@ jobs:
     runs-on: ubuntu-latest
     # The steps need root, network namespaces, and the versions of Debian 12's packages.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 180
     steps:

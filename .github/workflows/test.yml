@@ -25,7 +25,7 @@ jobs:
     runs-on: ubuntu-latest
     # The steps need root, network namespaces, and the versions of Debian 12's packages.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 60
     steps:
@@ -56,7 +56,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest]
-        node: [20, 24]
+        node: [26]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:

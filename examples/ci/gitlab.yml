@@ -1,6 +1,6 @@
 # Put this into .gitlab-ci.yml. The project has clusterctl among its devDependencies.
 chaos:
-  image: node:22
+  image: node:26
   timeout: 20 minutes
   variables:
     # A job that reaches its own timeout uploads no artifacts.

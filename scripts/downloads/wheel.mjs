@@ -58,7 +58,7 @@ function metadata(version) {
     `License-Expression: ${manifest.license}`,
     ...licences.map((name) => `License-File: ${name}`),
     'Classifier: Framework :: Pytest',
-    'Requires-Python: >=3.9',
+    'Requires-Python: >=3.15',
   );
 }
 

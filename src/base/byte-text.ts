@@ -22,7 +22,7 @@ function escaped(bytes: Uint8Array): string {
     units.setUint16(end, unit, true);
     end += 2;
   };
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const lead = bytes[at] ?? 0;
     const length = sequenceBytes(bytes, at++);
     if (length < 2) {

@@ -10,8 +10,7 @@ import { messageOf } from './thrown.ts';
  * Resolves to the result of `work`, or to the reason why there is none: it has thrown, the time is up, or `signal` has aborted. In the last
  * two cases `limit` aborts, and the work should stop. Never rejects.
  *
- * This avoids AbortSignal.any and AbortSignal.timeout. Node 20 can lose their signals when it collects garbage, and the first leaves something
- * behind on a `signal` that lives long.
+ * This avoids AbortSignal.any, which leaves something behind on a `signal` that lives long.
  */
 export function withDeadline<T>(
   timeoutMs: number,

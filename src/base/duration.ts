@@ -52,7 +52,7 @@ export function parseDuration(text: string): Result<bigint, string> {
   if (unsigned === '') return invalid;
 
   let total = 0n;
-  for (let rest = unsigned; rest !== ''; ) {
+  for (let rest = unsigned; rest !== '';) {
     const part = /^([0-9]*)(?:\.([0-9]*))?([^0-9.]*)/.exec(rest);
     const [matched, whole, fraction, unit] = [part?.[0] ?? '', part?.[1] ?? '', part?.[2] ?? '', part?.[3] ?? ''];
     if (whole === '' && fraction === '') return invalid;

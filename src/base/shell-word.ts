@@ -9,7 +9,7 @@ const part = /'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\([\s\S])|([^\s'"\\]+)/y;
 /** Cuts a line into words as a shell does, without expanding anything. Returns null if a quote has no end. */
 export function shellWords(line: string): readonly string[] | null {
   const words: string[] = [];
-  for (let at = 0; at < line.length; ) {
+  for (let at = 0; at < line.length;) {
     if (/\s/.test(line[at] ?? '')) {
       at++;
       continue;

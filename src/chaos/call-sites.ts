@@ -1,7 +1,6 @@
 /** Separates an action's calls from heartbeats and polling, and gives each a name that is stable across executions. Pure. */
 
 import { firstOf } from '../base/english.ts';
-import { groupBy } from '../base/group-by.ts';
 import type { CallCommand } from '../faults/calls/call-words.ts';
 import {
   type CallEffect,
@@ -62,8 +61,11 @@ export function betweenGroups(trace: Trace, participants: readonly Participant[]
 
 /** Returns the calls of a trace that differ from the idle ones. */
 export function sitesOf(trace: Trace, idle: Trace): readonly CallSite[] {
-  const background = groupBy(new Map(idle.map((call) => [callName(call) + sizesOf(call), call])).values(), callName);
-  const namesakes = groupBy(trace, callName);
+  const background = Map.groupBy(
+    new Map(idle.map((call) => [callName(call) + sizesOf(call), call])).values(),
+    callName,
+  );
+  const namesakes = Map.groupBy(trace, callName);
   const positions = new Map<string, ReadonlyMap<TracedCall, CallSite['nth']>>();
   const sites: Omit<CallSite, 'number'>[] = [];
   for (const call of trace) {
@@ -115,7 +117,7 @@ function positionsIn(calls: Trace, filter: CallFilter): ReadonlyMap<TracedCall, 
 /** A call that only one execution has made may be a slow heartbeat. */
 export function regularSites(executions: readonly (readonly CallSite[])[]): Pick<Profile, 'sites' | 'irregular'> {
   const longestFirst = executions.toSorted((a, b) => b.length - a.length).flat();
-  const groups = [...groupBy(longestFirst, ({ id }) => id).values()];
+  const groups = [...Map.groupBy(longestFirst, ({ id }) => id).values()];
   // A timer's call can take the id of the action's call in one execution, so each call gets its median position.
   const byNumber = (a: CallSite, b: CallSite) => a.number - b.number;
   const regular = groups

@@ -221,7 +221,7 @@ class DetachedTask implements RunTask {
     const ready: Ready = { processes: specs.length, endpoints, certificates: madeCertificatesEnv(specs) };
     if (became.ok && process.connected) {
       await new Promise<void>((resolve) => process.send?.(ready, undefined, undefined, () => resolve()));
-      if (process.connected) process.disconnect();
+      if (process.connected) process.disconnect?.();
     }
     return became.ok ? null : became.error;
   }

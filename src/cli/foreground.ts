@@ -67,7 +67,7 @@ export function runInForeground(
   });
   const kill = (signal: NodeJS.Signals, waitMs = defaultGraceMs) => {
     if (stop?.signal(signal)) return;
-    const isRunning = child.exitCode === null && child.signalCode === null;
+    const isRunning = child.nodeChildProcess.exitCode === null && child.nodeChildProcess.signalCode === null;
     if (!isRunning || pid === undefined) return;
     if (signal === 'SIGTERM') stop = stopTree(pid, waitMs);
     else trySignal(pid, signal);

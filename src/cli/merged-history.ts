@@ -163,7 +163,7 @@ function linesOf(name: string, { timeMs, stream, block }: HistoryRecord): Histor
   // The supervisor does not print this note, which only the dashboard's filter needs.
   if (stream === 'n' && block.toString() === `${requestedExitNote}\n`) return [];
   const lines: HistoryLine[] = [];
-  for (let from = 0; from < block.length; ) {
+  for (let from = 0; from < block.length;) {
     const end = block.indexOf(0x0a, from);
     const to = end < 0 ? block.length : end + 1;
     lines.push({ timeMs, name, stream, bytes: block.subarray(from, to) });

@@ -1,7 +1,6 @@
 /** Runs a plan in this terminal, from its files to the exit code: screen, signals, and what is said at the end. */
 
 import { isatty } from 'node:tty';
-import { deferred } from '../base/deferred.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { qualifier } from '../base/qualifier.ts';
 import type { Result } from '../base/result.ts';
@@ -75,8 +74,8 @@ export async function runHere({ options, flags, task, report, onOpened, screenFo
   process.stderr.on('error', (error) => {
     if (!isFull(error)) run.stop();
   });
-  const { promise: givenUp, resolve: giveUp } = deferred();
-  const { promise: stoppedReading, resolve: stopReading } = deferred();
+  const { promise: givenUp, resolve: giveUp } = Promise.withResolvers<void>();
+  const { promise: stoppedReading, resolve: stopReading } = Promise.withResolvers<void>();
   let isInterrupted = false;
   let isOver = false;
   const interrupt = listenForSignals(

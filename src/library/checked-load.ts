@@ -64,7 +64,7 @@ export class CheckedLoad implements Load {
   async untilWritten(writeGapMs: number): Promise<void> {
     const hasWritten = this.thread.watchWrites();
     const { beyondLimitMs } = await import('../chaos/runner/faults/heal-wait.ts');
-    for (const endMs = monotonicMs() + writeGapMs + beyondLimitMs; !hasWritten() && monotonicMs() < endMs; )
+    for (const endMs = monotonicMs() + writeGapMs + beyondLimitMs; !hasWritten() && monotonicMs() < endMs;)
       await nextPoll();
   }
 

@@ -53,7 +53,7 @@ async function hostAll(inProcess: StartInProcess | null): Promise<number> {
       void member.ended.then(() => openMembers--);
       return member;
     };
-  for (let next = nextRequest(); ; ) {
+  for (let next = nextRequest(); ;) {
     const request = await next;
     if (request === 'gone') return 0;
     if (request.type !== 'start') throw new Error(`there is no cluster to ${request.type}`);
@@ -168,7 +168,7 @@ async function serve(run: Run, summary: SummaryRecorder, ready: HostReady): Prom
   const first = specs();
   let resets: Resets | null = null;
   try {
-    for (let reply: HostReply = ready; ; ) {
+    for (let reply: HostReply = ready; ;) {
       const next = Promise.race([nextRequest(), ended]);
       await answer(reply);
       const request = await next;

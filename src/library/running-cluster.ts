@@ -94,9 +94,6 @@ const changeKeys = {
   restore: true,
 } as const;
 
-// Node 20 does not give this symbol to a sandbox such as Jest's jsdom, where `await using` would then fail.
-if (Symbol.asyncDispose === undefined) Object.assign(Symbol, { asyncDispose: Symbol.for('nodejs.asyncDispose') });
-
 /** The moment at which the block of `during` begins. */
 export interface BlockStart {
   /** On the clock of `monotonicMs`. */
@@ -431,7 +428,7 @@ export class RunningCluster implements Cluster {
       await this.#judgeEnd();
       const startMs = monotonicMs();
       // A test that has timed out keeps running, and may inject more faults during the reset.
-      for (let isDone = false; !isDone; ) {
+      for (let isDone = false; !isDone;) {
         const { changed, isIdle } = this.#changes;
         if (this.#isChecking) throw stillChecking();
         await (await this.#load?.catch(() => null))?.discard();

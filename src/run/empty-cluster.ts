@@ -103,7 +103,7 @@ async function removeAuth(
 async function shrink(call: CallMember, revision: number): Promise<void> {
   // The member has applied the compaction when it refuses the same one. Real etcd has finished it as well.
   await call('/etcdserverpb.KV/Compact', { revision, physical: true }, compaction);
-  for (let before = Number.POSITIVE_INFINITY; ; ) {
+  for (let before = Number.POSITIVE_INFINITY; ;) {
     await call('/etcdserverpb.Maintenance/Defragment', {}, maintenanceOptions);
     const { dbSize } = await call('/etcdserverpb.Maintenance/Status', {});
     if (dbSize <= emptyBytesMax || dbSize >= before) return;

@@ -1,6 +1,5 @@
 /** Finds what an edit of the env files has brought that the edit's author does not expect. */
 import { resolve } from 'node:path';
-import { groupBy } from '../base/group-by.ts';
 import { atPlace, type Qualifier, type QualifierCode } from '../base/qualifier.ts';
 import type { ControlWarning } from '../supervisor/control/protocol.ts';
 import { theEnvironment, type Variable } from '../supervisor/env-file/merge.ts';
@@ -37,7 +36,7 @@ export function overriddenEdits(before: RunPlan, now: RunPlan): readonly Control
     ({ shadowedBy, file }) => shadowedBy === theEnvironment && !ownFiles.includes(resolve(file)),
   );
 
-  return [...groupBy(overridden, ({ file }) => file)].map(([file, variables]) => {
+  return [...Map.groupBy(overridden, ({ file }) => file)].map(([file, variables]) => {
     const keys = [...new Set(variables.map(({ key }) => key))].join(', ');
     return {
       code: 'overridden-edit',

@@ -5,7 +5,6 @@ import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { emptyPipeHints, readProjectFile } from '../base/files/piped-files.ts';
 import { errnoCode } from '../base/go/errno.ts';
-import { groupBy } from '../base/group-by.ts';
 import { atPlace, type Qualifier, qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
@@ -180,7 +179,7 @@ export function unusedLineWarnings(
 ): readonly Qualifier[] {
   const isUsed = ({ key, shadowedBy, value, file }: Variable) =>
     shadowedBy === null || value === environment[key] || ownFiles.some((own) => resolve(own) === resolve(file));
-  return [...groupBy(variables, ({ key }) => key)].flatMap(([key, assignments]) => {
+  return [...Map.groupBy(variables, ({ key }) => key)].flatMap(([key, assignments]) => {
     const last = assignments.at(-1);
     const isExtension = key === 'PATH' || assignments[0]?.builtFrom?.includes(key) === true;
     if (last === undefined || !isExtension || assignments.some(isUsed)) return [];

@@ -243,7 +243,7 @@ export class Commands {
     if (!read.ok) return rereading.tell({ code: 'stale-settings', message: `keeping the old settings: ${read.error}` });
     const fresh = new Map(read.value.map((spec) => [spec.name, spec]));
     // New settings may name further dependencies, which are then chosen too.
-    for (let left = -1; left !== fresh.size; ) {
+    for (let left = -1; left !== fresh.size;) {
       left = fresh.size;
       for (const process of [...chosen(), ...processes.all.filter(({ wish }) => wish?.type === 'run')]) {
         const spec = fresh.get(process.spec.name);

@@ -1,5 +1,4 @@
 /** What one request, such as a rolling restart, tells its user about the files that the request reads again. Pure. */
-import { groupBy } from '../base/group-by.ts';
 import type { ControlNote, ControlWarning } from './control/protocol.ts';
 import type { ProcessSpec } from './process/spec.ts';
 import { ownVariablesOf } from './reload-plan.ts';
@@ -47,7 +46,7 @@ export function variableNotes(before: readonly ProcessSpec[], after: readonly Pr
   const changed = after
     .map((spec) => ({ spec, text: changesText(known.get(spec.name) ?? spec, spec) }))
     .filter(({ text }) => text !== '');
-  return [...groupBy(changed, ({ text }) => text)].map(([text, group]) => {
+  return [...Map.groupBy(changed, ({ text }) => text)].map(([text, group]) => {
     const entries = new Set(group.map(({ spec }) => spec.entry));
     const message = `variables of ${[...entries].join(', ')}: ${text}`;
     return { note: { code: 'changed-variables', message }, name: group[0]?.spec.name ?? '' };

@@ -1,15 +1,15 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesOfText, textOfBytes } from '../../src/base/byte-text.ts';
 import { goQuote, goQuoteBytes } from '../../src/base/go/quote.ts';
 
 describe('bytes as text', () => {
-  it('loses none', () => {
+  it('loses none', async () => {
     const any = fc.oneof(
       fc.uint8Array(),
       fc.string({ unit: 'binary' }).map((text) => Buffer.from(text)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(any, any, (start, end) => {
         const bytes = Buffer.concat([start, end]);
         expect(bytesOfText(textOfBytes(bytes)).equals(bytes)).toBe(true);
@@ -17,9 +17,9 @@ describe('bytes as text', () => {
     );
   });
 
-  it('is the same text as without the bytes that are none', () => {
+  it('is the same text as without the bytes that are none', async () => {
     const characters = fc.string({ unit: 'binary' });
-    fc.assert(
+    await fc.assert(
       fc.property(characters, characters, (start, end) => {
         const bytes = Buffer.concat([Buffer.from(start), Buffer.of(0xff), Buffer.from(end)]);
         expect(textOfBytes(bytes)).toBe(`${start}\udcff${end}`);
@@ -37,9 +37,9 @@ describe('bytes as text', () => {
     expect(goQuote('\u{1fae8}\u{1fae9}\u00ad')).toBe('"\u{1fae8}\\U0001fae9\\u00ad"');
   });
 
-  it('is quoted as its bytes are', () => {
+  it('is quoted as its bytes are', async () => {
     const characters = fc.string({ unit: 'binary' }).map((text) => Buffer.from(text));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(fc.uint8Array(), characters)), (parts) => {
         const bytes = Buffer.concat(parts);
         expect(goQuoteBytes(bytes).toString()).toBe(goQuote(textOfBytes(bytes)));

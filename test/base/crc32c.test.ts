@@ -24,9 +24,9 @@ describe('crc32c', () => {
     expect(crc32c(0, bytes)).toBe(expected);
   });
 
-  it('equals its definition, in one go or in parts, at any alignment', () => {
+  it('equals its definition, in one go or in parts, at any alignment', async () => {
     const bytes = fc.uint8Array({ maxLength: 300 });
-    void fc.assert(
+    await fc.assert(
       fc.property(bytes, fc.nat(300), fc.nat(9), (data, split, shift) => {
         const shifted = Buffer.concat([Buffer.alloc(shift), data]);
         const middle = shift + Math.min(split, data.length);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeText, findUndecoded } from '../../src/base/decode-text.ts';
 import { textOf } from '../../src/base/files/text-file.ts';
@@ -18,8 +18,8 @@ describe('a text file', () => {
     expect(textOf(Buffer.from('A=1\r\n'), '.env').text).toBe('A=1\r\n');
   });
 
-  it('in UTF-8 stays as it is, its mark too', () => {
-    fc.assert(
+  it('in UTF-8 stays as it is, its mark too', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (any) => {
         const bytes = Buffer.from(`\ufeffa${any}\n`);
         expect(decodeText(bytes)).toEqual({ text: bytes.toString(), savedAs: null });
@@ -38,8 +38,8 @@ describe('a text file', () => {
     expect(decoded.slice(1, 5)).toBe(': \udcfc:');
   });
 
-  it('loses no byte, whatever it holds', () => {
-    fc.assert(
+  it('loses no byte, whatever it holds', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 2 }), (bytes) => {
         const { text: decoded, savedAs } = decodeText(bytes);
         if (savedAs !== null) return;

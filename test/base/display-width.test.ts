@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { displayWidth, fitting } from '../../src/base/display-width.ts';
@@ -12,7 +12,7 @@ describe('the width of a text', () => {
     expect(displayWidth('⚠ ★ ●─… é e\u0301')).toBe(11);
   });
 
-  it('is that of string-width', () => {
+  it('is that of string-width', async () => {
     // Scripts between Arabic and Tibetan are left out. string-width counts some of their syllables as one letter, which no terminal does.
     const ranges = [
       [0xa0, 0x8ff],
@@ -34,7 +34,7 @@ describe('the width of a text', () => {
       'ﾊﾞ',
       'a\u200bb',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(single, joined), { maxLength: 12 }), (characters) => {
         const text = characters.join('');
         expect(displayWidth(text)).toBe(stringWidth(text));

@@ -40,8 +40,8 @@ describe('duration texts are those of Go', () => {
     expect(parseDuration(text)).toEqual({ ok: false, error });
   });
 
-  test('printing and parsing give the value back', () => {
-    void fc.assert(
+  test('printing and parsing give the value back', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -nanosecondsMax - 1n, max: nanosecondsMax }), (nanoseconds) => {
         expect(parseDuration(formatDuration(nanoseconds))).toEqual({ ok: true, value: nanoseconds });
       }),

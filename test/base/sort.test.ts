@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { sortInSteps } from '../../src/base/sort.ts';
 import { finish } from '../../src/base/work.ts';
 
-it('sorts like Array.prototype.sort, which keeps the order of equal items', () => {
-  fc.assert(
+it('sorts like Array.prototype.sort, which keeps the order of equal items', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(20), { maxLength: 300, size: 'max' }), (keys) => {
       const compare = (a: number, b: number) => (keys[a] ?? 0) - (keys[b] ?? 0);
       expect([...finish(sortInSteps(keys.length, compare))]).toEqual([...keys.keys()].sort(compare));

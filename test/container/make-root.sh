@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# make-root.sh FOLDER x64|arm64 TARBALL [PACKAGE…]: makes a root like the image node:24-slim, from the packages of this machine's release of
+# make-root.sh FOLDER x64|arm64 TARBALL [PACKAGE…]: makes a root like the image node:26-slim, from the packages of this machine's release of
 # Debian, with clusterctl installed in /project. Nothing in it is executed, so the architecture may be foreign if CC compiles for it.
 set -euo pipefail
 umask 022
@@ -36,7 +36,7 @@ printf '%s localhost\n' 127.0.0.1 ::1 > "$root/etc/hosts"
 ${CC:-cc} -O2 -s -o "$root/usr/local/bin/other-kernel" "$here/../testdata/links/other-kernel.c"
 
 cd "$work"
-tar -xzf "$(npm pack --silent --prefer-offline "node-linux-$arch@24")" -C "$root/usr/local" --strip-components 1 package/bin/node
+tar -xzf "$(npm pack --silent --prefer-offline "node-linux-$arch@26")" -C "$root/usr/local" --strip-components 1 package/bin/node
 npm install --loglevel error --prefer-offline --no-audit --no-fund --cpu "$arch" --prefix "$root/project" "$tarball"
 cp -r "$here"/{examples.sh,scenarios} "$root/project"
 chown 1000:1000 "$root"/{home/node,project}

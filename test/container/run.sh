@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# run.sh: installs the release package into an image like node:24-slim, and runs examples.sh in containers with Docker's defaults, as
+# run.sh: installs the release package into an image like node:26-slim, and runs examples.sh in containers with Docker's defaults, as
 # root and as an ordinary user. Needs root, Debian on x64, musl-tools, and the engine of test/engines/with-docker.sh.
 set -euo pipefail
 cd "$(dirname "$0")"

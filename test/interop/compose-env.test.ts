@@ -3,7 +3,7 @@
  * values, or both must refuse the files. `COMPOSE_SEED=N` draws other files, and `COMPOSE_DRAWS=N` more files.
  */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { effective, mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
 import type { EnvFile } from '../../src/supervisor/env-file/model.ts';
@@ -102,7 +102,7 @@ it.skipIf(composeProgram === null).each([
 ])('%s mean the same as in Compose (needs docker-compose)', { timeout: 3_600_000 }, async (_, files) => {
   const differences: object[] = [];
   let accepted = 0;
-  for (const texts of fc.sample<readonly string[]>(files, draws)) {
+  for (const texts of await fc.sample<readonly string[]>(files, draws)) {
     const compose = await composeValues(texts, names, environment);
     const ours = ourValues(texts, environment);
     // Compose reads the files again with its own result as the environment, which can reach an error in another branch.

@@ -23,7 +23,7 @@ async function exploreUntil({ folder, read }: Project, lines: readonly RegExp[])
   let missing = lines;
   for await (const line of search.iterable({ from: 'all' })) {
     missing = missing.filter((pattern) => !pattern.test(line));
-    if (missing.length === 0 && !search.killed) search.kill('SIGINT');
+    if (missing.length === 0 && !search.nodeChildProcess.killed) search.kill('SIGINT');
   }
   console.info((await search).all);
   expect(missing).toEqual([]);

@@ -69,7 +69,7 @@ it.skipIf(process.platform !== 'linux')(
       written += statSync(file).size;
       truncateSync(file);
     };
-    for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs; ) {
+    for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs;) {
       await sleep(sampleMs);
       samples.push(megabytes(child.pid ?? 0));
       if (statSync(file).size > fileBytesMax) begin();

@@ -1,6 +1,5 @@
 /** Fresh draws of the store with planted defects. VERDICT_DRAWS and VERDICT_FROM choose the seeds. */
 import { describe, expect, it } from 'vitest';
-import { groupBy } from '../../src/base/group-by.ts';
 import { type DrawResult, drawOf, runDraw } from '../chaos/verdict/draw.ts';
 
 const count = Number(process.env['VERDICT_DRAWS'] ?? 200);
@@ -22,7 +21,7 @@ describe.concurrent('the verdict', () => {
 });
 
 it('at most 5% of the runs are inconclusive', () => {
-  const groups = groupBy(results, ({ truth, outcome }) => `${truth} and ${outcome}`);
+  const groups = Map.groupBy(results, ({ truth, outcome }) => `${truth} and ${outcome}`);
   process.stdout.write(
     `seeds from ${from}: ${[...groups].map(([name, { length }]) => `${length} ${name}`).join(', ')}\n`,
   );

@@ -2,7 +2,6 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { groupBy } from '../../src/base/group-by.ts';
 import { qualifierCodes, rowOf } from '../../src/base/qualifier.ts';
 import { shellWords } from '../../src/base/shell-word.ts';
 import { checkNames, type Timing, timingOf } from '../../src/chaos/runner/faults/check-timing.ts';
@@ -76,7 +75,7 @@ const pages = {
     [
       '| check | rule |',
       '|---|---|',
-      ...[...groupBy(checkNames, (name) => ruleText(timingOf(name)))].map(
+      ...[...Map.groupBy(checkNames, (name) => ruleText(timingOf(name)))].map(
         ([text, names]) => `| ${names.map((name) => `\`${name}\``).join(', ')} | ${text} |`,
       ),
     ].join('\n'),

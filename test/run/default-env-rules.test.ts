@@ -1,6 +1,6 @@
 /** The default rules give the value that was meant, or refuse the start. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { noticeText } from '../../src/base/notice.ts';
 import type { RunOptions } from '../../src/run/options.ts';
@@ -159,7 +159,7 @@ describe('a generated secret without quotes', () => {
     return parseEnvFile('.env', `A=1\nSECRET=${secret}\n`, 'goreman', { environment }).assignments[1];
   };
 
-  it('arrives unchanged if it is a hash or in base64', () => {
+  it('arrives unchanged if it is a hash or in base64', async () => {
     const property = fc.property(
       fc.oneof(
         hashes,
@@ -169,15 +169,15 @@ describe('a generated secret without quotes', () => {
         expect(read(value)).toEqual({ key: 'SECRET', value, line: 2 });
       },
     );
-    fc.assert(property, { numRuns: 3_000 });
+    await fc.assert(property, { numRuns: 3_000 });
   });
 
-  it('of Django arrives unchanged, or is refused with its line', () => {
+  it('of Django arrives unchanged, or is refused with its line', async () => {
     const property = fc.property(djangoKeys, (value) => {
       const found = read(value);
       expect(found).toMatchObject(found?.errorIfUsed ? { errorIfUsed: { line: 2 } } : { value });
     });
-    fc.assert(property, { numRuns: 3_000 });
+    await fc.assert(property, { numRuns: 3_000 });
   });
 });
 

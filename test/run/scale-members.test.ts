@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { hasToJoin, writeFaultNote } from '../../src/supervisor/etcd/fault-notes.ts';
 import { sweep } from '../support/sweep.ts';
@@ -111,7 +111,7 @@ it('scale ends with the wanted voters and all data after any interruptions and r
   const removal = fc.option(fc.record({ at: fc.nat(40), member }), { nil: undefined, freq: 3 });
   const lives = fc.array(fc.record({ change, endsAt: fc.nat(80), removal }), { minLength: 1, maxLength: 4 });
 
-  const property = fc.asyncProperty(size, lives, size, async (first, all, wanted) => {
+  const property = fc.property(size, lives, size, async (first, all, wanted) => {
     const cluster = clusterOf(first);
     const lost = new Map<bigint, string>();
     for (const life of all) await live(cluster, life, lost);

@@ -16,9 +16,9 @@ export async function shrink(scenario: Scenario, check: string, print: (line: st
   const { tookMs } = await runScenario(scenario);
   if (tookMs < scenario.durationMs) await attempt({ ...scenario, durationMs: Math.ceil(tookMs) + 1 });
   // First halves of the faults are removed, then quarters, and finally single ones, until none can be removed.
-  for (let size = Math.ceil(best.faults.length / 2); size >= 1; ) {
+  for (let size = Math.ceil(best.faults.length / 2); size >= 1;) {
     const before = best.faults.length;
-    for (let at = 0; at < best.faults.length; ) {
+    for (let at = 0; at < best.faults.length;) {
       const faults = [...best.faults.slice(0, at), ...best.faults.slice(at + size)];
       if (!(await attempt({ ...best, faults }))) at += size;
     }

@@ -60,12 +60,10 @@ export function resultOf(run: Run, { violation, requests, elections, digest }: O
 }
 
 /**
- * V8 spends as long on compiling thousands of functions as a few hundred seeds take to run. So workers do not optimize small functions
- * early. Nothing outlives a seed, so objects stay in the young generation, which has room for two seeds. All processors are busy with seeds,
+ * Nothing outlives a seed, so objects stay in the young generation, which has room for two seeds. All processors are busy with seeds,
  * so the collector gains nothing from other threads.
  */
 const workerFlags = [
-  '--max-bytecode-size-for-early-opt=0',
   '--no-allocation-site-pretenuring',
   // Otherwise the turn of the event loop after each seed starts full collections, which cost up to a tenth of the time.
   '--no-incremental-marking-task',
@@ -77,8 +75,7 @@ const workerFlags = [
 
 /** Must be called before workers are started. */
 export function tuneV8(): void {
-  // V8 complains about flags that it does not know. These are those of Node 20.
-  if (process.versions.node.startsWith('20.')) for (const flag of workerFlags) setFlagsFromString(flag);
+  for (const flag of workerFlags) setFlagsFromString(flag);
 }
 
 export interface WorkerOptions {
@@ -179,7 +176,7 @@ class Job {
     this.#failure = null;
     worker.on('message', (result: Result) => this.#report(result));
     worker.on('error', (error) => {
-      this.#failure ??= { check: 'crash', message: error.stack ?? error.message };
+      this.#failure ??= { check: 'crash', message: (error instanceof Error && error.stack) || String(error) };
     });
     return new Promise((resolve) => worker.on('exit', resolve));
   }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Dependencies,
@@ -34,8 +34,8 @@ describe('dependencies', () => {
     expect([...withDependencies(graph, ['web'])]).toEqual(['web', 'api', 'db']);
   });
 
-  it('every circle that is found is one', () => {
-    fc.assert(
+  it('every circle that is found is one', async () => {
+    await fc.assert(
       fc.property(graphs, (graph) => {
         for (const cycle of findCycles(graph)) {
           for (const [at, name] of cycle.entries()) {
@@ -46,8 +46,8 @@ describe('dependencies', () => {
     );
   });
 
-  it('without a circle start everything, nothing before what it waits for; with one they do not', () => {
-    fc.assert(
+  it('without a circle start everything, nothing before what it waits for; with one they do not', async () => {
+    await fc.assert(
       fc.property(graphs, (graph) => {
         const ready: string[] = [];
         const stateOf = (name: string): DependencyState => (ready.includes(name) ? 'ready' : 'coming');

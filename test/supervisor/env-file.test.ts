@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../src/base/files/problem.ts';
 import { effective, mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
@@ -114,9 +114,9 @@ describe("an env file by goreman's rules", () => {
     expect(parseEnvFile('.env', lines.join('\n'), 'goreman').assignments.at(-1)).toMatchObject({ line: 80_000 });
   });
 
-  it('never throws', () => {
+  it('never throws', async () => {
     const piece = fc.oneof(fc.constantFrom('A', '=', ':', '"', "'", '\\', '\n', '#', '$', '{', '}', ' '), fc.string());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece), fc.constantFrom<EnvRules>('goreman', 'foreman'), (pieces, rules) => {
         parseEnvFile('f', pieces.join(''), rules);
       }),

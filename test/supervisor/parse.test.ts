@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../src/base/files/problem.ts';
 import { parseProcfile } from '../../src/supervisor/procfile/parse.ts';
@@ -93,9 +93,9 @@ describe('the Procfile grammar', () => {
     ]);
   });
 
-  it('never throws, and gives names that are unique and trimmed', () => {
+  it('never throws, and gives names that are unique and trimmed', async () => {
     const piece = fc.oneof(fc.constantFrom(':', '#', '\n', '\r\n', ' ', '\t', 'a', 'b'), fc.string({ maxLength: 4 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 60 }), (pieces) => {
         const { entries, problems } = parseProcfile('f', pieces.join(''));
         const names = entries.map((entry) => entry.name);

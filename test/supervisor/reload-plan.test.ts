@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planProcesses, type Spec } from '../../src/supervisor/plan.ts';
 import { defaultRestart } from '../../src/supervisor/process/restart-policy.ts';
@@ -65,14 +65,14 @@ describe('a reload', () => {
     expect(planReload([member('existing')], [member('new')]).keep).toEqual(['etcd1']);
   });
 
-  it('puts every process in one place, and does nothing the second time', () => {
+  it('puts every process in one place, and does nothing the second time', async () => {
     const specs = fc.uniqueArray(
       fc.record({ name: fc.constantFrom(...'abcdef'), command: fc.constantFrom('x', 'y') }),
       {
         selector: (one) => one.name,
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(specs, specs, (one, other) => {
         const [before, after] = [one, other].map((list) => list.map(({ name, command }) => process(name, { command })));
         const { start, stop, restart, adjust, keep } = planReload(before ?? [], after ?? []);
@@ -84,9 +84,9 @@ describe('a reload', () => {
     );
   });
 
-  it('leaves the ports of what runs alone, and gives new entries others', () => {
+  it('leaves the ports of what runs alone, and gives new entries others', async () => {
     const names = fc.uniqueArray(fc.constantFrom(...'abcdefgh'), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(names, names, (before, after) => {
         const running = plan(before);
         const kept = keepPorts(running, plan(after));

@@ -208,7 +208,7 @@ class Sequence {
 
   /** Lets all programs behave well until nothing happens any more. */
   async #becomeQuiet(): Promise<void> {
-    for (let quietRounds = 0; quietRounds < 3; ) {
+    for (let quietRounds = 0; quietRounds < 3;) {
       const before = this.story.length;
       for (const program of [...this.#run.alive]) this.#advance(program, false);
       await settle();

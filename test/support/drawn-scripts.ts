@@ -1,6 +1,6 @@
 /** Draws shell scripts, and compares clusterctl's stop with the plain one, which signals the whole group at once. */
 import { spawn } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished } from 'vitest';
 import { within } from '../../src/base/within.ts';
 import { trySignal } from '../../src/supervisor/process/alive.ts';
@@ -76,7 +76,7 @@ export async function expectNoLostCleanUp(
   signal: 'SIGINT' | 'SIGTERM',
   prefix: readonly string[] = [],
 ): Promise<void> {
-  const drawn = fc.sample(scripts, { seed, numRuns: 30, unbiased: true });
+  const drawn = await fc.sample(fc.noBias(scripts), { seed, numRuns: 30 });
   const files: Record<string, string> = { 'worker.pl': recordingWorker };
   for (const [at, { options, action, conditions, isSourced, body, kind }] of drawn.entries()) {
     const trap = `finish() { trap - EXIT; ${action}; echo cleaned >> $0.events; exit; }\ntrap finish ${conditions}`;

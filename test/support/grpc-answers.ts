@@ -24,7 +24,7 @@ export async function grpcServer(
 ): Promise<AnsweringServer> {
   const server = tls === null ? createServer() : createSecureServer(tls);
   const breaks: (() => void)[] = [];
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => {});
     answer(stream, headers[':path'] ?? '', headers);
   });

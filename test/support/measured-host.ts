@@ -66,7 +66,7 @@ export function measuredHost(): (rounds: number) => Promise<Held> {
     process.kill(Number(hosts[0]), 'SIGWINCH');
     // This blocks, so that the library cannot end the host for having no cluster.
     const sleeper = new Int32Array(new SharedArrayBuffer(4));
-    for (const endMs = performance.now() + measureTimeoutMs; !existsSync(file) && performance.now() < endMs; )
+    for (const endMs = performance.now() + measureTimeoutMs; !existsSync(file) && performance.now() < endMs;)
       Atomics.wait(sleeper, 0, 0, 20);
     const { heapBytes, bufferBytes, ...counts } = JSON.parse(readFileSync(file, 'utf8'));
     return { heapBytes, bufferBytes, counts: { ...counts, files: readdirSync(files, { recursive: true }).length } };

@@ -44,7 +44,7 @@ export async function startProxy(
     log += chunk;
   });
   const isReady = () => /ready to proxy client requests|started gRPC proxy/.test(log);
-  await until(() => isReady() || child.exitCode !== null, { what: () => `a proxy\n${log}` });
+  await until(() => isReady() || child.nodeChildProcess.exitCode !== null, { what: () => `a proxy\n${log}` });
   if (!isReady()) throw new Error(`the proxy has ended\n${log}`);
   return { endpoint: `http://${address}`, log: () => log };
 }

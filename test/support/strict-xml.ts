@@ -24,7 +24,7 @@ export function parseXml(text: string): Element {
   }
   const document: Open = { name: '', attributes: {}, children: [], text: '' };
   const open = [document];
-  for (token.lastIndex = 0; token.lastIndex < text.length; ) {
+  for (token.lastIndex = 0; token.lastIndex < text.length;) {
     const at = token.lastIndex;
     const { end, start, attributes = '', empty, text: between } = token.exec(text)?.groups ?? {};
     const parent = open.at(-1);

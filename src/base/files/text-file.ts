@@ -28,7 +28,7 @@ export function readBytes(file: string | number, bytesMax = textBytesMax): Buffe
   const descriptor = typeof file === 'number' ? file : openSync(file, 'r');
   try {
     const chunks: Buffer[] = [];
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       const chunk = Buffer.allocUnsafe(chunkBytes);
       const read = readSync(descriptor, chunk);
       if (read === 0) return Buffer.concat(chunks, bytes);

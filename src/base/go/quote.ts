@@ -39,7 +39,7 @@ export function goQuoteBytes(bytes: Uint8Array): Buffer {
   byteEscapes ??= tableOfByteEscapes();
   const { texts, lengths } = byteEscapes;
   let end = quoted.write('"');
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const byte = bytes[at] ?? 0;
     const length = byte < 0xc2 ? 0 : sequenceBytes(bytes, at);
     if (length === 0) {

@@ -17,7 +17,7 @@ export function goUnquote(text: string): Unquoted | null {
   const literal = /^"((?:[^"\\]|\\.)*)"/s.exec(text);
   if (literal === null) return null;
   const parts: Uint8Array[] = [];
-  for (let left = literal[1] ?? ''; left !== ''; ) {
+  for (let left = literal[1] ?? ''; left !== '';) {
     const plain = /^[^\\]*/.exec(left)?.[0] ?? '';
     parts.push(bytesOfText(plain));
     left = left.slice(plain.length);

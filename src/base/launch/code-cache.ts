@@ -8,7 +8,7 @@
 import { isAscii } from 'node:buffer';
 import { renameSync, statSync, writeFileSync } from 'node:fs';
 import { Script } from 'node:vm';
-import { crc32 } from '../crc32.ts';
+import { crc32 } from 'node:zlib';
 import { hasOwnFile, isPacked, readOwnFile } from '../own-files.ts';
 import { cacheFolder, readPrivateFile, writePrivateFile } from './cache-folder.ts';
 import { nodeFlags } from './debugger.ts';

@@ -13,11 +13,8 @@ import { ignoreSignals, inheritedIgnoredSignals } from './signals.ts';
 
 const program = parse(__filename).name;
 // A process may have an older Node on its PATH than its supervisor.
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-if (major < 20 || (major === 20 && minor < 19)) {
-  process.stderr.write(
-    `${program}: needs Node 20.19 or newer, this is ${process.versions.node} (${process.execPath})\n`,
-  );
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  process.stderr.write(`${program}: needs Node 26 or newer, this is ${process.versions.node} (${process.execPath})\n`);
   process.exit(1);
 }
 if (process.platform === 'win32') {

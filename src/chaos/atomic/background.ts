@@ -1,6 +1,5 @@
 /** What the processes write by themselves, without any action. Pure. */
 
-import { groupBy } from '../../base/group-by.ts';
 import { matchesCall } from '../../faults/model/call.ts';
 import type { CallSite, Profile, Trace } from '../call-sites.ts';
 import { type Answers, answersFlags, answersLine } from '../scenario/answers.ts';
@@ -24,7 +23,7 @@ export function backgroundOf(
   timers: readonly CommittedWrite[] = [],
 ): Background {
   const nameOf = ({ caller, kind }: CommittedWrite): string => `${caller} ${kind}`;
-  const byName = groupBy(
+  const byName = Map.groupBy(
     writesIn(idle).filter(({ hasId }) => !hasId),
     nameOf,
   );

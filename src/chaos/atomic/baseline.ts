@@ -1,6 +1,5 @@
 /** Learns from executions without faults which writes an action must make, and which only accompany it. Pure. */
 
-import { groupBy } from '../../base/group-by.ts';
 import { regularSites, sitesOf, type Trace } from '../call-sites.ts';
 import { type Answers, mergedAnswers } from '../scenario/answers.ts';
 import { backgroundOf, foreignTimers } from './background.ts';
@@ -66,7 +65,7 @@ export function baselineOf(
   // Some facts depend on which other writes are compared. The user's answers come last, so that they change no fact.
   const unanswered = <Facts extends WriteFacts>(write: Facts) => withExemption(write, mergedAnswers(), rules);
   const expectedIn = (part: Executions): readonly ExpectedWrite[] =>
-    [...groupBy(part.flat(), ({ kind }) => kind).values()]
+    [...Map.groupBy(part.flat(), ({ kind }) => kind).values()]
       .flatMap((alike) => expectedOf(alike, part, prepared, isDeferred, roleOf) ?? [])
       .map((write) => unanswered({ ...write, isLeftToExpect: hasExpect && isInUnreadDatabase(write) }));
   const expected = expectedIn(whole);

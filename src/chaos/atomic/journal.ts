@@ -1,6 +1,5 @@
 /** Assigns each write on a stack to an execution of an action: by the id that it contains, or else by its time. Pure. */
 
-import { groupBy } from '../../base/group-by.ts';
 import { tracedCallsMax } from '../../faults/calls/ledger.ts';
 import type { TracedCall } from '../../faults/model/call.ts';
 import type { Trace } from '../call-sites.ts';
@@ -86,7 +85,7 @@ export class WriteJournal {
       if (hasExecution) quietFromMs = executionId === null ? Number.POSITIVE_INFINITY : startMs + endMs + quietMs;
       return writesIn(calls.filter(({ atMs, wasPending }) => startMs + atMs > quietFromMs && !wasPending));
     });
-    return [...groupBy(unprompted, statementOf).values()].flatMap((alike) =>
+    return [...Map.groupBy(unprompted, statementOf).values()].flatMap((alike) =>
       new Set(alike.map(({ commit }) => commit)).size > 1 && !alike.some(({ hasId }) => hasId) ? alike.slice(0, 1) : [],
     );
   }
@@ -146,7 +145,7 @@ function requestFinder(requests: Trace): (ms: number) => CommittedWrite['request
 
 function namesOf(requests: Trace): ReadonlyMap<TracedCall, string> {
   return new Map(
-    [...groupBy(requests, callName)].flatMap(([name, alike]) =>
+    [...Map.groupBy(requests, callName)].flatMap(([name, alike]) =>
       alike.map((call, at) => [call, `${name} ${at}`] as const),
     ),
   );

@@ -7,7 +7,6 @@
  * that follows the work and differs from the claims and the polls.
  */
 
-import { groupBy } from '../../base/group-by.ts';
 import type { TracedCall } from '../../faults/model/call.ts';
 import { isIncidental } from './default-answers.ts';
 import type { ComparedExecution, ExpectedWrite, Queue } from './model.ts';
@@ -41,7 +40,7 @@ export function queuesOf(observed: Observed): readonly Queue[] {
   // A process that the action sends a request to works for that request.
   const isOfWorker = (write: CommittedWrite): boolean =>
     observed.isDeferred(write) && (write.isLate || !writes.some(({ server }) => server === write.caller));
-  return [...groupBy(writes.filter(isOfWorker), ({ caller }) => caller)].flatMap(
+  return [...Map.groupBy(writes.filter(isOfWorker), ({ caller }) => caller)].flatMap(
     ([worker, own]) => queueOf(worker, own.filter(isUnreadStatement), observed) ?? [],
   );
 }

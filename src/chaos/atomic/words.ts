@@ -1,6 +1,5 @@
 /** Describes baselines and differences, without any value or digest. Pure. */
 
-import { groupBy } from '../../base/group-by.ts';
 import type { Unchecked } from '../../faults/model/write.ts';
 import { sitesOf } from '../call-sites.ts';
 import type { Question } from '../result/write-comparison.ts';
@@ -113,7 +112,7 @@ export function timerLines({ background, queues }: Baseline, timers: readonly Co
   const isNamed = (write: CommittedWrite): boolean =>
     (background.hasWrite(write) && !background.isToldApart(write)) || queues.some((queue) => isQueueCall(write, queue));
   const ignored = timers.filter((write) => background.hasTimer(write) && !isNamed(write));
-  return [...groupBy(ignored, ({ caller }) => caller)].map(
+  return [...Map.groupBy(ignored, ({ caller }) => caller)].map(
     ([caller, writes]) =>
       `not compared: the timers of ${caller} (${unique(writes.map(({ target }) => target)).join(', ')})`,
   );
@@ -155,7 +154,7 @@ export function limitLines(
       return hasId ? [] : { target: isPartly ? `${target} while idle` : target, exemption: 'background work' };
     }),
   ];
-  const reasons = [...groupBy(exempt, ({ exemption }) => exemption)].map(
+  const reasons = [...Map.groupBy(exempt, ({ exemption }) => exemption)].map(
     ([reason, group]) => `${unique(group.map(({ target }) => target)).join(', ')} (${reason})`,
   );
   const unread = [

@@ -1,5 +1,4 @@
 /** The writes of one execution of an action, and how they are counted. Pure. */
-import { groupBy } from '../../base/group-by.ts';
 import type { Write } from '../../faults/model/write.ts';
 import type { Trace } from '../call-sites.ts';
 import { type TracedWrite, unreadStatementOf, withOpaqueWrites } from './opaque-writes.ts';
@@ -83,7 +82,7 @@ export function amountOf(writes: readonly CommittedWrite[], kind: string): numbe
     (!write.isRelative && (write.verb === 'opaque' || (write.verb === 'delete' && write.store !== 'redis')));
   const amounts = [
     ...alike.flatMap((write) => (isIdempotent(write) ? [] : ['insert', 'send'].includes(write.verb) ? write.count : 1)),
-    ...[...groupBy(alike.filter(isIdempotent), contentOf).values()].map(amountOfEqual),
+    ...[...Map.groupBy(alike.filter(isIdempotent), contentOf).values()].map(amountOfEqual),
   ];
   return amounts.reduce((sum, amount) => sum + amount, 0);
 }

@@ -1,6 +1,5 @@
 /** Draws the calls of an action as a sequence diagram. Pure. */
 import { counted } from '../../base/english.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { abridged } from '../../base/shortened.ts';
 import type { CallPhase } from '../../faults/model/call.ts';
 import type { CallSequence, SequenceCall } from '../result/call-sequence.ts';
@@ -31,7 +30,7 @@ export function callDiagram({ action, reported, calls, writes }: CallSequence): 
   );
   const xOf = (name = '') => columns.slice(0, names.indexOf(name)).reduce((x, column) => x + column, margin);
   const yOf = (at: number) => rows.slice(0, at).reduce<number>((y, { type }) => y + heights[type], size.head);
-  const boxes = [...groupBy(rows, ({ transaction }) => transaction)].flatMap(([transaction, [first, ...rest]]) => {
+  const boxes = [...Map.groupBy(rows, ({ transaction }) => transaction)].flatMap(([transaction, [first, ...rest]]) => {
     if (transaction === undefined || first === undefined) return [];
     const [top, bottom] = [yOf(rows.indexOf(first)), yOf(rows.indexOf(rest.at(-1) ?? first) + 1)];
     const boxWidth = Math.abs(xOf(first.server) - xOf(first.caller)) + 2 * size.box;

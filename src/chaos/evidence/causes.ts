@@ -1,6 +1,5 @@
 /** Says why a scenario has not passed, and how to run it again. All reports begin with this. Pure. */
 
-import { groupBy } from '../../base/group-by.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
@@ -92,7 +91,7 @@ export function responseText(failure: Cause['failure']): string | undefined {
 
 /** Joins the faults that a step with the target `all` has injected, one for each process. */
 function writtenFaults({ faults = [] }: Pick<ScenarioResult, 'faults'>): readonly FaultPeriod[] {
-  return [...groupBy(faults, (fault) => fault.partOf?.id ?? fault).values()].flatMap((parts) =>
+  return [...Map.groupBy(faults, (fault) => fault.partOf?.id ?? fault).values()].flatMap((parts) =>
     parts.slice(0, 1).map((first) => ({
       ...first,
       command: first.partOf?.command ?? first.command,

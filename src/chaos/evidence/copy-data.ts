@@ -37,7 +37,7 @@ function copySparseFile(source: string, target: string, { size, mode }: Stats): 
 
 function copyNonZeroChunks(input: number, output: number): void {
   const [chunk, zeros] = [Buffer.alloc(chunkBytes), Buffer.alloc(chunkBytes)];
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const length = readSync(input, chunk, 0, chunkBytes, position);
     if (length === 0) return;
     const isHole = chunk.compare(zeros, 0, length, 0, length) === 0;

@@ -9,7 +9,6 @@
  *   78049.105  ┴  c191 at n3  → "193"
  */
 import { counted } from '../../base/english.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { abridged } from '../../base/shortened.ts';
 import { inTerm } from '../../supervisor/observe/event-text.ts';
 import { timeAxis } from '../history/time-axis.ts';
@@ -162,7 +161,7 @@ function memberLines({ steps, memberEvents = [] }: ScenarioResult, when: Span | 
 
 /** Says what each member has done from its last installed snapshot on. Steps report only the snapshots they await. */
 function sinceSnapshots(events: readonly MemberEvent[]): string {
-  const sentences = [...groupBy(events, ({ member }) => member)].flatMap(([member, own]) => {
+  const sentences = [...Map.groupBy(events, ({ member }) => member)].flatMap(([member, own]) => {
     const from = own.findLastIndex(({ type }) => type === 'snapshot');
     return from < 0
       ? []

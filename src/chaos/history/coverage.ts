@@ -1,5 +1,4 @@
 /** What a check must have observed in order to pass, and what it has observed. Pure. */
-import { groupBy } from '../../base/group-by.ts';
 
 /** Before the first fault, during a fault, after the last heal, or at any time of the run. */
 export type Phase = 'before' | 'during' | 'after' | 'run';
@@ -37,7 +36,7 @@ export function totalCounts(counts: readonly Count[]): readonly Count[] {
 /** Formats totals, as in "reads: 12 before, 40 during, 31 after; keys: 5". */
 export function countsText(counts: readonly Count[]): string {
   const textOf = ({ phase, seen }: Count) => (phase === 'run' ? String(seen) : `${seen} ${phase}`);
-  const groups = [...groupBy(counts, ({ what }) => what)];
+  const groups = [...Map.groupBy(counts, ({ what }) => what)];
   return groups.map(([what, phases]) => `${what}: ${phases.map(textOf).join(', ')}`).join('; ');
 }
 

@@ -194,7 +194,7 @@ class Search {
   /** Takes all reads that find the key as it is. */
   #takeReads(): void {
     if (this.#state === anyState) return;
-    for (let entry = this.#next[0] as number; this.#returnOf[entry] !== isReturn && entry !== 0; ) {
+    for (let entry = this.#next[0] as number; this.#returnOf[entry] !== isReturn && entry !== 0;) {
       const next = this.#next[entry] as number;
       const operation = this.#operations[this.#operationAt[entry] as number] as OperationOnKey;
       if (operation.writes === anything && holds(operation, this.#state)) {

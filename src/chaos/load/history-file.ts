@@ -24,7 +24,7 @@ export class HistoryFile {
   flush(): void {
     const bytes = Buffer.from(this.#buffer);
     this.#buffer = '';
-    for (let written = 0; written < bytes.length; ) written += writeSync(this.#descriptor, bytes, written);
+    for (let written = 0; written < bytes.length;) written += writeSync(this.#descriptor, bytes, written);
   }
 
   /** Safe to repeat. */

@@ -1,7 +1,6 @@
 /** Compares two overlapping executions with controls, in which the same executions follow each other. Pure. */
 
 import { counted } from '../../base/english.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { withExpiries, withOperations } from '../atomic/classify.ts';
 import { isIncidental, roleByName } from '../atomic/default-answers.ts';
 import type { WriteFacts } from '../atomic/model.ts';
@@ -116,7 +115,7 @@ function targetsOf(items: readonly { readonly target: string }[]): readonly stri
 
 function classified(controls: readonly PairRecord[], pair: PairRecord): readonly TargetWrites[] {
   const classify = classifierOf([...controls, pair].map(({ writes }) => withExpiries(writes)));
-  const groups = groupBy(withExpiries(pair.writes), ({ server, target }) => `${server} ${target}`);
+  const groups = Map.groupBy(withExpiries(pair.writes), ({ server, target }) => `${server} ${target}`);
   return [...groups.values()].flatMap((writes) => {
     const [first] = writes;
     if (first === undefined) return [];
@@ -242,7 +241,7 @@ function revertedValuesIn({ target, writes, usual: controls }: TargetWrites): re
 type ColumnValues = NonNullable<CommittedWrite['columnValues']>;
 
 function byColumn(writes: readonly CommittedWrite[]): ReadonlyMap<string, ColumnValues> {
-  return groupBy(
+  return Map.groupBy(
     writes.flatMap(({ columnValues = [] }) => columnValues),
     ([column]) => column,
   );

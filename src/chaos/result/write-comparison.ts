@@ -1,5 +1,4 @@
 /** How the writes of a run differ from those of a run without faults, as results contain it. Pure. */
-import { groupBy } from '../../base/group-by.ts';
 import type { Write } from '../../faults/model/write.ts';
 import type { Answers } from '../scenario/answers.ts';
 import { answersLine, mergedAnswers } from '../scenario/answers.ts';
@@ -42,7 +41,7 @@ const suffixes = { insert: '', put: '', send: '', update: ' updated', delete: ' 
 
 /** Returns a text such as "orders, items ×3, stock updated". */
 export function writesText(counts: readonly Pick<Write, 'target' | 'verb' | 'count'>[]): string {
-  return [...groupBy(counts, ({ target, verb }) => target + suffixes[verb]).values()]
+  return [...Map.groupBy(counts, ({ target, verb }) => target + suffixes[verb]).values()]
     .flatMap((group) => {
       const total = group.reduce((sum, { count }) => sum + count, 0);
       return group
@@ -60,7 +59,7 @@ export function comparisonLines(comparison: WriteComparison): readonly string[] 
 
 /** Leaves out each question that the answers to another one also settle. */
 export function distinctQuestions<T extends Question>(questions: readonly T[]): readonly T[] {
-  const firsts = [...groupBy(questions, ({ harmless }) => answersLine(harmless)).values()].flatMap(
+  const firsts = [...Map.groupBy(questions, ({ harmless }) => answersLine(harmless)).values()].flatMap(
     ([first]) => first ?? [],
   );
   const settles = (wider: T, { harmless }: T): boolean =>

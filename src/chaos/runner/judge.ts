@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.ts';
 import {
   atPlace,
   preventsPass,
@@ -47,7 +46,7 @@ export function qualified<T extends ScenarioResult>(result: T, items: readonly Q
     outcome: preventing.length > 0 ? 'inconclusive' : result.outcome,
     checks: [
       ...result.checks,
-      ...[...groupBy(preventing, ({ code }) => code)].map(([code, same]) => checkOf(code, same)),
+      ...[...Map.groupBy(preventing, ({ code }) => code)].map(([code, same]) => checkOf(code, same)),
     ],
     qualifiers,
     ...(warnings.length > 0 && { warnings }),

@@ -1,6 +1,5 @@
 /** Shows the trials at the calls of an action: as a grid, and as the unsafe gaps between its commits. Pure. */
 
-import { groupBy } from '../../base/group-by.ts';
 import { html, type Markup } from '../evidence/markup.ts';
 import type { CallSequence, SequenceCall } from '../result/call-sequence.ts';
 import { actionPhrase } from '../scenario/from-commands.ts';
@@ -11,7 +10,7 @@ import { trialMarks } from './result.ts';
 export function callGrid({ action, calls }: CallSequence, all: readonly TrialResult[]): Markup | null {
   const trials = all.filter(({ target, call }) => target === action && call !== undefined);
   const effects = [...new Set(trials.map(({ call }) => call?.effect ?? ''))];
-  const byCell = groupBy(trials, ({ call }) => `${call?.number} ${call?.effect}`);
+  const byCell = Map.groupBy(trials, ({ call }) => `${call?.number} ${call?.effect}`);
   const cell = (alike: readonly TrialResult[] = []): Markup => {
     const trial = alike.find(({ outcome }) => outcome === 'failed') ?? alike.at(-1);
     return trial === undefined

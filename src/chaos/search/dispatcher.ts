@@ -1,5 +1,4 @@
 /** Starts the jobs that `scheduler.ts` chooses, and awaits them. Pure: the `Lab` runs the stacks. */
-import { deferred } from '../../base/deferred.ts';
 import type { Deadline } from './deadline.ts';
 import type { Lab, Ran, Script } from './lab.ts';
 import type { Phase } from './phase.ts';
@@ -39,7 +38,7 @@ export class Dispatcher {
   #chargedUntilMs = 0;
   /** The running jobs, and the follow-ups of failures. */
   readonly #tasks = new Set<Promise<unknown>>();
-  #change = deferred();
+  #change = Promise.withResolvers<void>();
 
   constructor(lab: Lab, deadline: Deadline) {
     this.#lab = lab;
@@ -51,7 +50,7 @@ export class Dispatcher {
     for (;;) {
       const room = await this.#lab.room();
       if (room === 'none') continue;
-      this.#change = deferred();
+      this.#change = Promise.withResolvers<void>();
       const offered = this.#errors.length === 0 ? source : undefined;
       const waiting = this.#waiting(offered);
       const jobs = { waiting, running: [...this.#running], room, leftMs: this.#deadline.leftMs() };

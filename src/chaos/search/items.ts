@@ -4,7 +4,6 @@
  * Example: the worker crashes in eight trials, with three different errors. Each of its findings has a scenario, but one
  * change mends them all, so they are one item with eight triggers. Any finding without a shared fix is an item by itself.
  */
-import { groupBy } from '../../base/group-by.ts';
 import type { PagePlace } from '../evidence/report.ts';
 import type { ProcessOutput } from '../result/result.ts';
 import { shapeOf } from '../runner/logs/line-shape.ts';
@@ -24,11 +23,11 @@ export interface Item {
 
 /** `findings` have the worst first, and so have the items. */
 export function itemsOf(findings: readonly Finding[]): readonly Item[] {
-  const groups = groupBy(findings, (finding) => finding.fix?.shared?.id ?? finding);
+  const groups = Map.groupBy(findings, (finding) => finding.fix?.shared?.id ?? finding);
   return [...groups.values()].flatMap(([first, ...others], at) => {
     if (first === undefined) return [];
     const all = [first, ...others] as const;
-    const byPlace = groupBy(
+    const byPlace = Map.groupBy(
       all.flatMap(({ exception }) => exception ?? []),
       ({ lines: [error = '', frame] }) => frame ?? shapeOf(error),
     );

@@ -2,7 +2,6 @@
  * The trials of one phase: which trials wait, how the other trials have ended, and what a pass still requires. Pure.
  */
 import { firstOf } from '../../base/english.ts';
-import { groupBy } from '../../base/group-by.ts';
 import type { Entry, Phase, Proposal } from './phase.ts';
 import type { TrialSelection } from './selection.ts';
 
@@ -53,7 +52,7 @@ export class TrialLedger {
   /** A phase that names no essential trial still needs one trial of any kind, unless it is lenient. */
   get essentials(): readonly Essential[] {
     const planned = this.#entries.filter(({ exclusion }) => exclusion === undefined);
-    const named = [...groupBy(planned, ({ essential }) => essential)].flatMap(([name, entries]) =>
+    const named = [...Map.groupBy(planned, ({ essential }) => essential)].flatMap(([name, entries]) =>
       name === undefined ? [] : { name, entries },
     );
     return named.length > 0 || planned.length === 0 || this.#phase.isLenient

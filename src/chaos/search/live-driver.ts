@@ -11,7 +11,6 @@
  * same difference after only a short wait.
  */
 import { invariant } from '../../base/assert.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Span } from '../result/result.ts';
 import { runsWanted } from './confirm.ts';
@@ -292,7 +291,7 @@ export class LiveDriver implements Driver {
     const repetitions = new Map<Attempt, (Ran | null)[]>();
     const keyOf = (ran: Ran | null) => ran?.symptoms[0]?.key;
     this.#begin('repeating a failure');
-    for (const [key, [first]] of groupBy(attempts, ({ failed }) => keyOf(failed))) {
+    for (const [key, [first]] of Map.groupBy(attempts, ({ failed }) => keyOf(failed))) {
       if (key === undefined || first === undefined || stack.hasEnded) continue;
       const runs: (Ran | null)[] = [];
       while (1 + runs.length < runsWanted) runs.push(await this.#repeat(stack, snapshot, first.entry.trial, true));

@@ -3,7 +3,6 @@
 import { basename, isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { counted } from '../../base/english.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { qualifierLine, textsOf } from '../../base/qualifier.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
@@ -150,7 +149,7 @@ interface NumberedTrial {
 
 /** Returns a list for each kind of fault that was not tried. */
 function untriedLists(trials: readonly NumberedTrial[]): readonly Markup[] {
-  const byKind = groupBy(
+  const byKind = Map.groupBy(
     trials.filter(({ trial }) => trial.outcome === 'not-tried'),
     ({ trial }) => (trial.phase === 'single' ? (trial.faults.split(' ')[0] ?? '') : trial.phase),
   );

@@ -2,8 +2,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { crc32 } from 'node:zlib';
 import { type Document, isMap, parseDocument } from 'yaml';
-import { crc32 } from '../../base/crc32.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { scenarioProblems } from '../runner/lint/lint.ts';
 import { folderOf } from '../runner/options/run-options.ts';

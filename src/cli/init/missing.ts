@@ -47,7 +47,7 @@ function* missingOf({ command, settings: { cwd = '.', env, envFile } }: StackPro
 
 /** Yields the words of each command of a line, from its program on, until a command changes PATH. `?` stands for what is quoted or substituted. */
 function* commandsIn(line: string): Generator<readonly string[]> {
-  for (let rest = line; rest !== ''; ) {
+  for (let rest = line; rest !== '';) {
     const { end, operator } = firstCommand(rest);
     const words = rest
       .slice(0, end)

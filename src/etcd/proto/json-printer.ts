@@ -71,7 +71,7 @@ export class JsonPrinter {
       this.#text += '{';
       this.#open.push({ table: codec.message(), reader: reader.message(), last: null });
     } else if ((tag & 7) !== codec.wire) {
-      for (const packed = reader.message(); packed.more(); )
+      for (const packed = reader.message(); packed.more();)
         this.#text += this.#scalar(field, codec.read(packed)) + (packed.more() ? ',' : '');
     } else this.#text += this.#scalar(field, codec.read(reader));
   }

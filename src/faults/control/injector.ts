@@ -1,5 +1,4 @@
 /** Injects faults, and reports each as effective only after its effect has been observed. */
-import { deferred } from '../../base/deferred.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
@@ -84,7 +83,7 @@ export class Injector {
     this.#active.injected(active, [report.summary ?? [], report.doubt ?? [], gaps].flat());
     for (const other of replaced) this.#active.end(other);
     const polled = new AbortController();
-    const missed = deferred();
+    const missed = Promise.withResolvers<void>();
     const check = async () => {
       const isSeen = await isEffective();
       if (!isSeen) missed.resolve();

@@ -1,6 +1,5 @@
 /** The requests and responses of the disk tracer, which disk-main.c describes. */
 import { constants } from 'node:os';
-import { groupBy } from '../../base/group-by.ts';
 import { awaitsStart, type FileAim, type FileCall, fileCallTypes, keptPages, risks } from '../model/file-call.ts';
 import type { DiskRule, PowerLoss } from '../model/tools.ts';
 
@@ -84,7 +83,7 @@ export function decodeResponse(records: readonly string[]): TracerResponse {
     refusedWrites: Number(refused),
     blindness: blindnesses.find((known) => known === blindness) ?? null,
     // A file that was replaced repeatedly has a record for each version, the newest first.
-    lost: [...groupBy(filesOf('lost'), ({ file }) => file)].map(([file, [newest]]) => ({
+    lost: [...Map.groupBy(filesOf('lost'), ({ file }) => file)].map(([file, [newest]]) => ({
       file,
       bytes: Number(newest?.value),
     })),

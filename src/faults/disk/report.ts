@@ -1,7 +1,6 @@
 /** Describes what a power failure has discarded, or why it is impossible. Pure. */
 
 import { counted } from '../../base/english.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { fileCallText, fileName, noLossLine, unaimedCutLine } from '../model/file-call.ts';
 import type { Blindness, KeptReason, TracerResponse } from './protocol.ts';
 
@@ -39,7 +38,7 @@ export function describeLoss({ lost, kept, undone }: TracerResponse): { summary:
     .toSorted((a, b) => b.bytes - a.bytes)
     .map(({ file, bytes }) => `${fileName(file)} (${counted(bytes, 'byte')})`);
   const mapped = kept.flatMap(({ file, reason }) => (reason === 'mapped' ? file : []));
-  const changes = [...groupBy(undone, ({ verb, file }) => `${changeNames[verb] ?? verb} ${fileName(file)}`)].map(
+  const changes = [...Map.groupBy(undone, ({ verb, file }) => `${changeNames[verb] ?? verb} ${fileName(file)}`)].map(
     ([text, { length }]) => (length === 1 ? text : `${text} (${length} times)`),
   );
   const keptFiles = kept

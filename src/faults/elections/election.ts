@@ -178,7 +178,7 @@ class Election {
     const before = this.#contest.reports;
     const sent = await this.#tools.traffic(links);
     const endMs = this.#tools.nowMs() + timerMax * this.#timeoutMs;
-    for (let hasSent = false; !hasSent && !this.#contest.lacksPreVote && this.#tools.nowMs() < endMs; ) {
+    for (let hasSent = false; !hasSent && !this.#contest.lacksPreVote && this.#tools.nowMs() < endMs;) {
       await this.#tools.sleep(this.#stepMs);
       hasSent = (await this.#tools.traffic(links)) > sent;
       await this.#poll();

@@ -60,7 +60,7 @@ export async function outrunLog(
 ): Promise<Result<number, string>> {
   const logs = members.map((process) => watchLog(process, last, tools));
   await Promise.all(logs.map((hasMoved) => hasMoved(0)));
-  for (let entries = 0; entries < entriesMax; ) {
+  for (let entries = 0; entries < entriesMax;) {
     entries += await propose(client, Math.min(atOnce, Math.max(firstAtOnce, Math.floor(entries / roundsAtOnce))));
     const moved = await Promise.all(logs.map((hasMoved) => hasMoved(entries)));
     if (signal.aborted || moved.every((has) => has)) return ok(entries);

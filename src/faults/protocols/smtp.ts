@@ -23,7 +23,7 @@ export class SmtpReader implements WriteReader {
   }
 
   up(bytes: Buffer, call: CallLog): void {
-    for (let start = 0; start < bytes.length; ) {
+    for (let start = 0; start < bytes.length;) {
       if (this.#chunk === null) start = this.#readLine('up', bytes, start, (line) => this.#request(line, call));
       if (this.#chunk === null) continue;
       const skipped = Math.min(this.#chunk.remainingBytes, bytes.length - start);
@@ -39,7 +39,7 @@ export class SmtpReader implements WriteReader {
     const respond = (line: string) => {
       if (/^\d{3}(?!-)/.test(line)) this.#pending.shift()?.(Number(line.slice(0, 3)));
     };
-    for (let start = 0; start < bytes.length; ) start = this.#readLine('down', bytes, start, respond);
+    for (let start = 0; start < bytes.length;) start = this.#readLine('down', bytes, start, respond);
   }
 
   /** Returns the offset of the next line. */

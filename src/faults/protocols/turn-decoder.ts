@@ -69,7 +69,7 @@ export class TurnDecoder implements CallDecoder {
   /** Skips handshakes and alerts, so that a call has the same number on a new connection as on an old one. */
   #readRecords(chunk: Buffer): readonly Mark[] {
     const marks: Mark[] = [];
-    for (let offset = 0; isTlsRecord(chunk, offset); ) {
+    for (let offset = 0; isTlsRecord(chunk, offset);) {
       const requestBytes = chunk.readUInt16BE(offset + 3);
       const end = Math.min(chunk.length, offset + recordHeaderBytes + requestBytes);
       const isData = chunk[offset] === recordType.applicationData;

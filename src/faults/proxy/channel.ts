@@ -1,7 +1,12 @@
 /** Lets two threads call each other's commands. Commands begin in the order in which they were sent. */
-import type { MessagePort, Worker } from 'node:worker_threads';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
+
+/** A worker, or the port to its parent. */
+interface Port {
+  on(event: 'message', listener: (message: Message<never>) => void): unknown;
+  postMessage(message: unknown): void;
+}
 
 type Commands<T> = Record<keyof T, (...args: never) => unknown>;
 export type Answer<Command extends (...args: never) => unknown> = Result<Awaited<ReturnType<Command>>, string>;
@@ -12,12 +17,12 @@ type Message<Name> =
   | { readonly id: number; readonly result: Result<never, string> };
 
 export class Channel<Own extends Commands<Own>, Other extends Commands<Other>> {
-  readonly #port: MessagePort | Worker;
+  readonly #port: Port;
   readonly #pending = new Map<number, (result: Result<never, string>) => void>();
   #nextId = 0;
   #whyClosed: string | null = null;
 
-  constructor(port: MessagePort | Worker, commands: Own) {
+  constructor(port: Port, commands: Own) {
     this.#port = port;
     port.on('message', async (message: Message<keyof Own>) => {
       const { id } = message;

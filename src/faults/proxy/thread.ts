@@ -4,6 +4,7 @@ import type { Worker } from 'node:worker_threads';
 import type { Notice } from '../../base/notice.ts';
 import { startThread } from '../../base/own-files.ts';
 import { qualifier } from '../../base/qualifier.ts';
+import { messageOf } from '../../base/thrown.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import { observedCaller } from '../../supervisor/participant.ts';
 import type { Trigger } from '../model/tools.ts';
@@ -76,7 +77,7 @@ export class ProxyThread {
         ownerOfSocket(inode, new Map([...launchers, ...[...this.pids].map(([name, pid]) => [pid, name] as const)])),
     });
     worker.on('error', (error) => {
-      const message = `the proxy for links failed: ${error.message}`;
+      const message = `the proxy for links failed: ${messageOf(error)}`;
       channel.close(message);
       this.#report(message);
     });

@@ -1,5 +1,4 @@
 /** Finds the servers on other machines, which a test could fill with data and mails. The tap does not see them, so their names decide. */
-import { groupBy } from '../../base/group-by.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import { localAddressesOf } from '../../supervisor/services/network.ts';
 import type { RunPlan } from '../plan.ts';
@@ -51,7 +50,7 @@ export function configuredHosts(plan: RunPlan, named: readonly OutsideServer[]):
 
 /** Resolves to those that are not this machine. Each host comes once for each source. */
 export async function elsewhere(all: readonly OtherHost[]): Promise<readonly OtherHost[]> {
-  const distinct = [...groupBy(all, ({ host, source }) => `${host} ${source}`).values()].flatMap(
+  const distinct = [...Map.groupBy(all, ({ host, source }) => `${host} ${source}`).values()].flatMap(
     ([first]) => first ?? [],
   );
   const local = await Promise.all(distinct.map(localAddressesOf));

@@ -127,7 +127,7 @@ export async function sendInput(input: ServerTemplate['input'], sink: Writable):
   const write = promisify<Buffer | string, void>(sink.write.bind(sink));
   if (typeof input === 'string') return write(input);
   const buffer = Buffer.allocUnsafe(1024 * 1024);
-  for (let position = 0; position < input.bytes; ) {
+  for (let position = 0; position < input.bytes;) {
     const { bytesRead } = await promisify(read)(input.descriptor, buffer, 0, buffer.length, position);
     if (bytesRead === 0) throw new Error('the dump is truncated');
     await write(buffer.subarray(0, bytesRead));

@@ -11,7 +11,7 @@ export function logTerms({
   termAt,
 }: Pick<RaftView, 'firstIndex' | 'lastIndex' | 'termAt'>): AdminLog {
   const terms: { index: number; term: number }[] = [];
-  for (let end = lastIndex; end >= firstIndex && terms.length < termsMax; ) {
+  for (let end = lastIndex; end >= firstIndex && terms.length < termsMax;) {
     const term = termAt(end) ?? 0;
     let [low, high] = [firstIndex, end];
     while (low < high) {

@@ -43,7 +43,7 @@ export class KeyRanges {
    * null. It is called once for each range at most, however many keys there are.
    */
   coverAll(next: (from: Uint8Array) => Uint8Array | null): boolean {
-    for (let key = next(firstKey); key !== null; ) {
+    for (let key = next(firstKey); key !== null;) {
       const range = this.#rangeOf(key);
       if (range === null) return false;
       key = range.end === null ? null : next(range.end);

@@ -2,11 +2,8 @@
 import type { EtcdFlags } from './environment.ts';
 import { type EtcdFlagValues, type FlagName, legacyFlags } from './flags.ts';
 
-const [nodeMajor = 0, nodeMinor = 0] = process.versions.node.split('.').map(Number);
-
-/** Node offers SO_REUSEPORT from 22.12 and 23.1 on, and not on macOS. */
-export const canReusePort =
-  process.platform === 'linux' && (nodeMajor === 22 ? nodeMinor >= 12 : nodeMajor + nodeMinor / 100 > 23);
+/** Node has no SO_REUSEPORT on macOS. */
+export const canReusePort = process.platform === 'linux';
 
 /** Flags that are accepted but have no effect. A member that is started with any of them names them in one warning. */
 export const notYetEffective: ReadonlySet<FlagName> = new Set<FlagName>([

@@ -31,7 +31,7 @@ export class ByteQueue {
       return view;
     }
     const bytes = Buffer.allocUnsafe(count);
-    for (let filled = 0; filled < count; ) {
+    for (let filled = 0; filled < count;) {
       const chunk = this.#chunks[this.#head];
       invariant(chunk !== undefined, 'the size is that of the chunks');
       const part = Math.min(count - filled, chunk.length - this.#headPos);

@@ -15,7 +15,7 @@ export function fragmentsOf(events: EncodedEvents, headBytes: number, bytesMax: 
   const roomBytes = bytesMax - headBytes - fragmentFieldBytes;
   const firstStart = ends[skipped - 1] ?? 0;
   let start = firstStart;
-  for (let next = skipped; next < ends.length; ) {
+  for (let next = skipped; next < ends.length;) {
     next++;
     while (next < ends.length && (ends[next] as number) - start < roomBytes) next++;
     const end = ends[next - 1] as number;

@@ -3,7 +3,6 @@
  * networks and containers, and creates those that are missing. If two look at once, one fails because the name of a
  * dependency is in use, and before Docker 25 they leave two networks of one name, after which no container starts.
  */
-import { deferred } from '../../base/deferred.ts';
 import { isObject, parseObject } from '../../base/json-check.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
 import { projectLabel } from './container.ts';
@@ -62,8 +61,8 @@ export class ComposeTurns {
   #take(subject: string, closed: Promise<void>): Turn {
     const queue = this.#queues.get(subject) ?? new SerialQueue();
     this.#queues.set(subject, queue);
-    const begun = deferred();
-    const ended = deferred();
+    const begun = Promise.withResolvers<void>();
+    const ended = Promise.withResolvers<void>();
     let limit: NodeJS.Timeout | null = null;
     void queue.run(async () => {
       begun.resolve();

@@ -5,7 +5,7 @@
  * `app-etcd.yaml`, then has the digest of the wrong name. The name itself may contain `--`, which ends an XML comment.
  * A checksum of the text follows, which shows the user's edits.
  */
-import { crc32 } from '../../base/crc32.ts';
+import { crc32 } from 'node:zlib';
 import type { ExportFile } from './application.ts';
 
 const nameMark = /^ File ([\da-f]{8})\./;

@@ -1,6 +1,5 @@
 /** Tells how elections came about, from the messages between members: who asked for votes and why, and who voted how. Pure. */
 
-import { groupBy } from '../../base/group-by.ts';
 import { quorumOf } from '../../base/quorum.ts';
 import { latencyText } from './format.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
@@ -80,7 +79,7 @@ function asksForVote({ seen, type }: MessageFacts): boolean {
 /** Returns all attempts, in the order in which they began. */
 export function campaignsOf(observation: Observed): readonly Campaign[] {
   const nameOf = namesIn(observation);
-  return [...groupBy(observation.messages.filter(asksForVote), ({ from }) => from).values()]
+  return [...Map.groupBy(observation.messages.filter(asksForVote), ({ from }) => from).values()]
     .flatMap(attemptsOf)
     .flatMap((attempt) => campaignOf(attempt, observation, nameOf))
     .sort((a, b) => a.atMs - b.atMs);

@@ -2,7 +2,6 @@
  * Watches one member of a cluster that `clusterctl.yaml` declares: asks the member for its role again and again, or
  * reads the role from its log.
  */
-import { deferred } from '../../base/deferred.ts';
 import { pause } from '../../base/pause.ts';
 import { type Membership, processVariable, type RoleQuery, reportsCommit } from '../config/clusters.ts';
 import type { ProcessSpec } from '../process/spec.ts';
@@ -45,7 +44,7 @@ export class DeclaredMember implements MemberSource {
   #awake = new AbortController();
   /** Ends the pause before the next request, whose end `#answered` reports. */
   #wanted = new AbortController();
-  #answered = deferred();
+  #answered = Promise.withResolvers<void>();
 
   constructor(name: string, membership: Membership, listener: DeclaredListener) {
     const { cluster, question, patterns } = membership;
@@ -144,7 +143,7 @@ export class DeclaredMember implements MemberSource {
     let failures = 0;
     while (!signal.aborted) {
       const [askedMs, indexAskedMs, answered] = [performance.now(), Date.now(), this.#answered];
-      [this.#wanted, this.#answered] = [new AbortController(), deferred()];
+      [this.#wanted, this.#answered] = [new AbortController(), Promise.withResolvers<void>()];
       const answer = await askRole(question, environment, signal);
       if (signal.aborted) return;
       const reading = answer.ok ? read(answer.value) : answer;

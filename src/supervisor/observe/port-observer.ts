@@ -1,7 +1,6 @@
 /** Finds the addresses at which the processes of a run listen. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { groupBy } from '../../base/group-by.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
 import type { EnvironmentTable, Listener } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
@@ -109,8 +108,8 @@ function processTrees(
 ): (leader: number) => readonly number[] {
   const ids = table.ids(running.map(({ pid }) => pid));
   const processes = ids.map((pid) => ({ pid, status: table.status(pid) }));
-  const children = groupBy(processes, ({ status }) => status?.parentId);
-  const groups = groupBy(processes, ({ status }) => status?.groupId);
+  const children = Map.groupBy(processes, ({ status }) => status?.parentId);
+  const groups = Map.groupBy(processes, ({ status }) => status?.groupId);
   return (leader) => {
     const tree = new Set([leader, ...(groups.get(leader) ?? []).map(({ pid }) => pid)]);
     for (const parent of tree) for (const { pid } of children.get(parent) ?? []) tree.add(pid);
@@ -137,7 +136,7 @@ function rankedAddresses(
 ): readonly Address[] {
   const checked = checkedAddresses(spec).map(({ port }) => port);
   const rank = (port: number) => (port === spec.port ? -2 : checked.includes(port) ? -1 : port);
-  const addresses = [...groupBy(listeners, ({ port }) => port)].map(([port, sockets]) => {
+  const addresses = [...Map.groupBy(listeners, ({ port }) => port)].map(([port, sockets]) => {
     const isLocal = sockets.some(({ host }) => ['*', '127.0.0.1', '::1'].includes(host));
     // `localhost` could lead to another program that has the same port at another address.
     const isAmbiguous = all.some((other) => other.port === port && sockets.every(({ host }) => host !== other.host));

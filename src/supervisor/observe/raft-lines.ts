@@ -56,7 +56,7 @@ export function identityLine(block: Buffer): IdentityLine | null {
 function linesWith(marks: readonly Buffer[], block: Buffer): string[] {
   const found = new Map<number, string>();
   for (const mark of marks) {
-    for (let at = block.indexOf(mark); at >= 0; ) {
+    for (let at = block.indexOf(mark); at >= 0;) {
       const from = block.lastIndexOf(newline, at) + 1;
       const end = block.indexOf(newline, at);
       const to = end < 0 ? block.length : end;

@@ -1,6 +1,5 @@
 /** Writes what is left for a reader that may be slow, such as a pager, or that may never read. */
 import { Socket } from 'node:net';
-import { deferred } from '../../base/deferred.ts';
 import type { Output } from './output.ts';
 
 /** Longer than anybody waits, and the longest that a timer takes. */
@@ -15,7 +14,7 @@ export async function flushToReader(output: Output, stream: NodeJS.WritableStrea
     await output.flush(timeoutMs);
     return;
   }
-  const { promise: stalled, resolve: giveUp } = deferred();
+  const { promise: stalled, resolve: giveUp } = Promise.withResolvers<void>();
   // Only Node knows when a part of a write has been taken. It looks at each interval, and compares with what it saw the last time.
   stream.setTimeout(timeoutMs / 2, giveUp);
   await Promise.race([output.flush(foreverMs), stalled]);

@@ -36,7 +36,7 @@ export interface RecordHead {
 export function lineRecords(block: Buffer, head: RecordHead, pid: number | null, stream: 'stdout' | 'stderr'): Buffer {
   const prefix = `${headJson(head)}${pid === null ? '' : `,"pid":${pid}`},"stream":"${stream}"`;
   const records: string[] = [];
-  for (let from = 0; from < block.length; ) {
+  for (let from = 0; from < block.length;) {
     const end = block.indexOf(0x0a, from);
     const bytes = block.subarray(from, end < 0 ? block.length : end);
     from += bytes.length + 1;

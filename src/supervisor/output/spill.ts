@@ -28,7 +28,7 @@ export class Spill {
     if (this.#written + bytes.length > this.#maxBytes) return false;
     try {
       this.#descriptor ??= this.#open();
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         done += writeSync(this.#descriptor, bytes, done, bytes.length - done, this.#written + done);
       }
     } catch {
@@ -42,7 +42,7 @@ export class Spill {
   take(count: number): Buffer {
     const bytes = Buffer.allocUnsafe(Math.min(count, this.bytes));
     if (this.#descriptor === null) return bytes;
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       done += readSync(this.#descriptor, bytes, done, bytes.length - done, this.#read + done);
     }
     this.#read += bytes.length;

@@ -27,7 +27,6 @@ export class StreamReader {
     // The stream that Node makes for a child reads into new memory each time. To choose the memory, a second stream must be made of the
     // same handle. `handle` is what Node's own servers pass; its types leave it out.
     const options = {
-      handle,
       readable: true,
       writable: false,
       onread: {
@@ -38,7 +37,7 @@ export class StreamReader {
         },
       },
     };
-    const reader = new Socket(options);
+    const reader = new Socket(Object.assign<typeof options, object>(options, { handle }));
     stream.on('error', () => {}); // Node looks at it once more when the process ends, and finds the handle closed
     reader.resume();
     return { stream: reader, headroom: headroomBytes };

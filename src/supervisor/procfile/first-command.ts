@@ -16,7 +16,7 @@ const depthMax = 100;
 export function firstCommand(line: string): FirstCommand {
   const start = line.length - line.trimStart().length;
   const [word = ''] = /^(?:[({]|[^\s;&|<>()]+)/.exec(line.slice(start)) ?? [];
-  for (let at = start; at < line.length; ) {
+  for (let at = start; at < line.length;) {
     const operator = operatorAt(line, at);
     if (operator !== null) {
       const isLast = /^\s*(?:#.*)?$/.test(line.slice(at + operator.length));
@@ -64,7 +64,7 @@ function pieceEnd(line: string, at: number, depth: number): number {
 /** Returns the position after the first `end` that is at or after `from` and not inside another piece. */
 function closing(line: string, from: number, end: string, depth: number): number {
   if (depth === depthMax) return line.length;
-  for (let at = from; at < line.length; ) {
+  for (let at = from; at < line.length;) {
     if (line[at] === end) return at + 1;
     // An apostrophe quotes nothing inside double quotes.
     at = end === '"' && (line[at] === "'" || line[at] === '(') ? at + 1 : pieceEnd(line, at, depth + 1);

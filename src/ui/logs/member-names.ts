@@ -1,7 +1,5 @@
 /** Shows members by their names in log lines, where etcd writes their ids. Pure. */
 
-import { groupBy } from '../../base/group-by.ts';
-
 /** The names of processes by the ids of the members that they are. */
 export type MemberNames = ReadonlyMap<string, string>;
 
@@ -35,7 +33,7 @@ export function withNames(text: string, names: MemberNames): string {
 /** Lets a pattern with the names of members also find the lines that have their ids. */
 export function patternWithIds(pattern: string, names: MemberNames): string {
   let found = pattern;
-  for (const [name, entries] of groupBy([...names], ([, one]) => one)) {
+  for (const [name, entries] of Map.groupBy([...names], ([, one]) => one)) {
     const id = entries.map(([one]) => one).join('|');
     const escaped = name.replace(/[\\^$.*+?()[\]{}|/-]/g, String.raw`\$&`);
     found = found.replace(new RegExp(String.raw`(?<![\\\w[])${escaped}(?!\w)`, 'g'), (typed) => `(?:${typed}|${id})`);

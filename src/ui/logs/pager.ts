@@ -1,7 +1,6 @@
 /** Shows text in the user's pager, which has the terminal in the meantime. */
 
 import { setImmediate } from 'node:timers/promises';
-import { deferred } from '../../base/deferred.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { reasonOf } from '../../base/thrown.ts';
@@ -64,7 +63,7 @@ const signals = ['SIGINT', 'SIGQUIT'] as const;
 
 /** Runs `run`, and ignores interrupts in this process until it is done. The promise that `run` gets resolves at the first one. */
 async function ignoringInterrupts<T>(run: (interrupted: Promise<void>) => Promise<T>): Promise<T> {
-  const { promise: interrupted, resolve: ignore } = deferred();
+  const { promise: interrupted, resolve: ignore } = Promise.withResolvers<void>();
   const handled = signals.map((signal) => ({ signal, listeners: process.listeners(signal) }));
   for (const { signal } of handled) {
     process.removeAllListeners(signal);

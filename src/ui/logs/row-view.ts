@@ -121,7 +121,7 @@ export function lineRows(facts: LineFacts, options: RowOptions): LineRows {
 function firstRows(body: StyledLine, part: Range, width: number, count: number): Range[] {
   const rows: Range[] = [];
   const end = part.from + body.text.slice(part.from, part.to).trimEnd().length;
-  for (let { from } = part; ; ) {
+  for (let { from } = part; ;) {
     const to = Math.min(part.to, columnsFrom(body, from, width).to);
     if (to >= end || to === from || rows.length + 1 >= count) return [...rows, { from, to }];
     const row = body.text.slice(from, to);

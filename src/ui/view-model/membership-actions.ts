@@ -1,5 +1,4 @@
 /** Adding and removing the members of generated clusters, as `clusterctl scale` does. Pure. */
-import { groupBy } from '../../base/group-by.ts';
 import { membersMax } from '../../supervisor/formation.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { Choice } from './actions.ts';
@@ -7,7 +6,7 @@ import { printable } from './line.ts';
 
 export function membershipChoices({ processes }: Observation): readonly Choice[] {
   const generated = processes.flatMap(({ name, generated }) => (generated ? { name, ...generated } : []));
-  return [...groupBy(generated, ({ entry }) => entry)].flatMap(([entry, members]) => {
+  return [...Map.groupBy(generated, ({ entry }) => entry)].flatMap(([entry, members]) => {
     const scale = (size: number, label: string, question: string): Choice => ({
       label,
       action: { words: ['scale', `${entry}=${size}`] },

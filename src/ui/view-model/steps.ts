@@ -3,7 +3,6 @@
  * and go on by one. Pure.
  */
 
-import { groupBy } from '../../base/group-by.ts';
 import { campaignBehind } from '../../supervisor/observe/campaigns.ts';
 import { clockMsText, latencyText } from '../../supervisor/observe/format.ts';
 import type { MessageFacts, Observation, RunEvent } from '../../supervisor/observe/model.ts';
@@ -25,7 +24,7 @@ export const skewMs = 10;
 
 /** Returns all steps, oldest first. */
 export function stepsOf({ messages, events }: Pick<Observation, 'messages' | 'events'>): readonly Step[] {
-  const received = groupBy(
+  const received = Map.groupBy(
     messages.filter(({ seen }) => seen === 'received'),
     identityOf,
   );

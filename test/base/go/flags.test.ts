@@ -108,17 +108,17 @@ describe('flags parse as by Go', () => {
     expect(assignFlag(table, before, 'count', 'x')).toEqual({ ok: false, error: 'parse error' });
   });
 
-  test('any text survives as a string flag, however it is given', () => {
-    void fc.assert(
+  test('any text survives as a string flag, however it is given', async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.boolean(), (text, apart) => {
         expect(valuesOf(...(apart ? ['--name', text] : [`--name=${text}`])).values.name).toBe(text);
       }),
     );
   });
 
-  test('no command line makes the parser throw', () => {
+  test('no command line makes the parser throw', async () => {
     const word = fc.oneof(fc.string(), fc.constantFrom('--name', '--pprof', '--count=3', '--', '-', '--wait=1s'));
-    void fc.assert(
+    await fc.assert(
       fc.property(fc.array(word, { maxLength: 6 }), (argv) => {
         const parsed = parseFlags(table, argv);
         if (parsed.ok) expect(argv.slice(argv.length - parsed.value.rest.length)).toEqual(parsed.value.rest);

@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { textOfBytes } from '../../../src/base/byte-text.ts';
 import { goQuote } from '../../../src/base/go/quote.ts';
 import { goUnquote } from '../../../src/base/go/unquote.ts';
 
 describe('goUnquote', () => {
-  it('reads back what Go quotes, and leaves the rest', () => {
+  it('reads back what Go quotes, and leaves the rest', async () => {
     const text = fc.oneof(fc.string({ unit: 'binary' }), fc.uint8Array().map(textOfBytes));
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.string(), (value, rest) => {
         expect(goUnquote(goQuote(value) + rest)).toEqual({ value, rest });
       }),

@@ -1,6 +1,6 @@
 /** The verdicts of a search: findings, questions, answers and default answers. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Baseline } from '../../../src/chaos/atomic/baseline.ts';
 import { baselineOf, withVital } from '../../../src/chaos/atomic/baseline.ts';
@@ -151,7 +151,7 @@ describe('a default answer', () => {
     ).toBe(verdict);
   });
 
-  it('is the only thing that changes when tables, columns and keys are renamed', () => {
+  it('is the only thing that changes when tables, columns and keys are renamed', async () => {
     const drawn = fc.record({
       verb: fc.constantFrom('insert', 'update', 'put', 'delete'),
       store: fc.constantFrom('sql', 'redis'),
@@ -178,7 +178,7 @@ describe('a default answer', () => {
       if (defaultsUsed(strict(clean), withoutDefaults, runOf(trial, hasSucceeded)).length === 0)
         expect(verdictOf(strict(clean), trial, hasSucceeded)).toBe(renamed);
     });
-    fc.assert(property, { numRuns: sweep(1_000) });
+    await fc.assert(property, { numRuns: sweep(1_000) });
   });
 });
 

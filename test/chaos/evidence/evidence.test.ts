@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { Redactor } from '../../../src/base/redactor.ts';
 import { hrtimeOriginMs, runClock } from '../../../src/chaos/clock.ts';
@@ -231,7 +231,7 @@ it('keeps test case names stable across seeds and repeat counts', () => {
     expect(namesOf(steps)).toEqual([...same, 'fault kill leader --for 1s..3s: passed', 'random steps: passed']);
 });
 
-it('escapes user text', { tags: 'slow' }, () => {
+it('escapes user text', { tags: 'slow' }, async () => {
   const tricky = fc.oneof(
     fc.string({ unit: 'binary' }),
     fc.constantFrom(
@@ -243,7 +243,7 @@ it('escapes user text', { tags: 'slow' }, () => {
       '\ud800\u0000\ufffe',
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(tricky, (text) => {
       const suite = parseXml(junitXml([withText(text)])).children[0];
       expect(suite?.attributes['failures']).toBe('2');

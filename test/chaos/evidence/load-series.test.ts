@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { LoadMeter } from '../../../src/chaos/evidence/load-series.ts';
 
@@ -34,9 +34,9 @@ it('counts requests when they end, and knows how long answers took', () => {
   expect(seriesOf(['{"version":1}'])).toBeNull();
 });
 
-it('counts everything once, in few buckets, however long the history is and in whatever order', () => {
+it('counts everything once, in few buckets, however long the history is and in whatever order', async () => {
   const times = fc.array(fc.double({ min: 0, max: 1e8, noNaN: true }), { minLength: 1, maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(times, (calls) => {
       const series = seriesOf(calls.map((call) => put(call, call + 1)));
       const counted = series?.buckets.reduce((sum, { ok }) => sum + ok, 0);

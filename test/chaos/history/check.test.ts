@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Failed } from '../../../src/chaos/history/verdict.ts';
 import { sweep } from '../../support/sweep.ts';
@@ -16,8 +16,8 @@ describe('what a correct cluster does', () => {
     { lostPercent: 10, hasRevisions: true, values: 3, unseenSteps: 30 },
     { lostPercent: 10, hasRevisions: false },
     { lostPercent: 50, hasRevisions: false, values: 3, unseenSteps: 30 },
-  ])('passes: %j', (options) => {
-    fc.assert(
+  ])('passes: %j', async (options) => {
+    await fc.assert(
       fc.property(seeds, (seed) => {
         expect(complaintsOf(correctHistory(seed, 200, options))).toEqual([]);
       }),
@@ -162,8 +162,8 @@ describe('a single wrong answer', () => {
     ['a key less', (line) => (isFull(line['kvs']) ? { ...line, kvs: line['kvs'].slice(1) } : null)],
   ];
 
-  it.each(changes)('is found: %s', (_, change) => {
-    fc.assert(
+  it.each(changes)('is found: %s', async (_, change) => {
+    await fc.assert(
       fc.property(seeds, fc.nat(), (seed, choice) => {
         const lines = correctHistory(seed, 200, { lostPercent: 0, hasRevisions: true });
         const changed = lines.flatMap((line, at) => {
@@ -198,8 +198,8 @@ describe('a broken promise', () => {
     return check([...before, ...plant(end)]).flatMap(({ verdict }) => (verdict.type === 'failed' ? [verdict] : []));
   }
 
-  it.each(planted)('is found and named: %s, when %s', (code, _, plant) => {
-    fc.assert(
+  it.each(planted)('is found and named: %s, when %s', async (code, _, plant) => {
+    await fc.assert(
       fc.property(seeds, (seed) => {
         const before = correctHistory(seed, 60, { lostPercent: 10, hasRevisions: true });
         expect(failuresAfter(before, plant).map((failed) => failed.code)).toContain(code);

@@ -1,5 +1,5 @@
 /** Clients that take locks with one lease for a long time, as etcd's sessions do, on a correct store in miniature. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { sweep } from '../../support/sweep.ts';
@@ -65,8 +65,8 @@ function correctHistory(seed: number, steps: number, lostPercent: number): reado
 
 it.each([0, 20])(
   'locks with one lease for each client pass, also if %i of a hundred answers get lost',
-  (lostPercent) => {
-    fc.assert(
+  async (lostPercent) => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 2 ** 31 }), (seed) => {
         expect(complaintsOf(correctHistory(seed, 60, lostPercent))).toEqual([]);
       }),

@@ -163,7 +163,7 @@ function isWatchRight(watch: Entry, lines: readonly Entry[], states: readonly St
       (due[0]?.[0]?.modRevision ?? Number.POSITIVE_INFINITY) <= revision
     )
       return false;
-    for (const rest = [...events]; rest.length > 0; ) {
+    for (const rest = [...events]; rest.length > 0;) {
       const next = due.shift();
       const told = rest.splice(0, next?.length);
       if (!next?.every((event) => told.some((one) => isEvent(event, one)))) return false;
@@ -233,7 +233,7 @@ export function smallHistory(seed: number, steps: number, lost: number): readonl
       prevKv: true,
     };
     lines.push(request);
-    for (const due = eventsFor(request, states); due.length > 0; ) {
+    for (const due = eventsFor(request, states); due.length > 0;) {
       const events = due.splice(0, pick(1, 2)).flat();
       const heard = events.at(-1)?.modRevision ?? 0;
       const at = (times[heard] ?? 0) + 0.5;

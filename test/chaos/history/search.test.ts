@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { minimalPart } from '../../../src/chaos/history/minimal.ts';
 import { anyState, anything, never, type OperationOnKey, searchOrder } from '../../../src/chaos/history/search.ts';
@@ -52,8 +52,8 @@ describe('the search for an order', () => {
   it.each<[string, () => Visited]>([
     ['hashes', () => new HashedSituations()],
     ['everything', () => new ExactSituations()],
-  ])('finds one exactly when there is one, while it remembers %s', (_, remember) => {
-    fc.assert(
+  ])('finds one exactly when there is one, while it remembers %s', async (_, remember) => {
+    await fc.assert(
       fc.property(histories, (operations) => {
         const result = searchOrder(operations, 0, remember(), 1e6);
         expect(result.type).toBe(hasOrder(operations, 0) ? 'found' : 'impossible');
@@ -62,8 +62,8 @@ describe('the search for an order', () => {
     );
   });
 
-  it('does so when nobody knows the first value, but may miss what only a different value excludes', () => {
-    fc.assert(
+  it('does so when nobody knows the first value, but may miss what only a different value excludes', async () => {
+    await fc.assert(
       fc.property(histories, (operations) => {
         const result = searchOrder(operations, anyState, new HashedSituations(), 1e6);
         const isPossible = [0, 1, 2, 3].some((first) => hasOrder(operations, first));
@@ -74,8 +74,8 @@ describe('the search for an order', () => {
     );
   });
 
-  it('names an operation whose return no order gets past', () => {
-    fc.assert(
+  it('names an operation whose return no order gets past', async () => {
+    await fc.assert(
       fc.property(histories, (operations) => {
         const result = searchOrder(operations, 0, new HashedSituations(), 1e6);
         if (result.type !== 'impossible') return;
@@ -100,10 +100,10 @@ describe('the search for an order', () => {
   });
 });
 
-it('a minimal part has the property, and loses it without any of its items', () => {
+it('a minimal part has the property, and loses it without any of its items', async () => {
   const needed = fc.uniqueArray(fc.integer({ min: 0, max: 99 }), { maxLength: 5 });
   const all = Array.from({ length: 100 }, (_, item) => item);
-  fc.assert(
+  await fc.assert(
     fc.property(needed, (wanted) => {
       const part = minimalPart(all, (some) => wanted.every((item) => some.includes(item)));
       expect([...part].sort()).toEqual([...wanted].sort());

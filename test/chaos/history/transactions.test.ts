@@ -1,5 +1,5 @@
 /** Transactions with several conditions, both branches, and ranges, on a correct store in miniature. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { sweep } from '../../support/sweep.ts';
@@ -99,8 +99,8 @@ function correctHistory(seed: number, steps: number, lostPercent: number): reado
   return [{ version: 1 }, ...inTurn([...operations, ...all.map((line) => ({ ...line, revision }))])];
 }
 
-it.each([0, 30])('correct transactions pass, also if %i of a hundred have no answer', (lostPercent) => {
-  fc.assert(
+it.each([0, 30])('correct transactions pass, also if %i of a hundred have no answer', async (lostPercent) => {
+  await fc.assert(
     fc.property(seeds, (seed) => {
       expect(complaintsOf(correctHistory(seed, 60, lostPercent))).toEqual([]);
     }),
@@ -118,8 +118,8 @@ const wrong: Readonly<Record<string, Change>> = {
     one['type'] === 'delete' && one['prefix'] === true ? { ...one, deleted: Number(one['deleted']) + 1 } : null,
 };
 
-it.each(Object.entries(wrong))('a transaction with a wrong answer is found: %s', (_, change) => {
-  fc.assert(
+it.each(Object.entries(wrong))('a transaction with a wrong answer is found: %s', async (_, change) => {
+  await fc.assert(
     fc.property(seeds, fc.nat(), (seed, choice) => {
       const lines = correctHistory(seed, 60, 0);
       const changed = lines.flatMap((line, at) => {

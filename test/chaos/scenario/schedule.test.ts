@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { type PlannedStep, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
@@ -34,8 +34,8 @@ steps:
 `;
 
 describe('a schedule', () => {
-  it('is the same for the same seed, and another for another', () => {
-    fc.assert(
+  it('is the same for the same seed, and another for another', async () => {
+    await fc.assert(
       fc.property(fc.nat(2 ** 40), (seed) => {
         const schedule = scheduled(chance, seed);
         expect(scheduled(chance, seed)).toEqual(schedule);

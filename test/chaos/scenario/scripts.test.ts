@@ -1,7 +1,7 @@
 /** The lint of shell scripts and patterns that can pass without meaning. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseShell } from '../../../src/base/shell-syntax.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
@@ -123,7 +123,7 @@ describe('a script', () => {
     ]);
   });
 
-  it('with invalid syntax or deep nesting is parsed without an exception', () => {
+  it('with invalid syntax or deep nesting is parsed without an exception', async () => {
     const token = fc.constantFrom(
       ...' \n;&|(){}\'"`\\#!a',
       '$(',
@@ -136,7 +136,9 @@ describe('a script', () => {
       'do ',
       'f()',
     );
-    fc.assert(fc.property(fc.array(token, { size: 'medium' }), (tokens) => Array.isArray(parseShell(tokens.join('')))));
+    await fc.assert(
+      fc.property(fc.array(token, { size: 'medium' }), (tokens) => Array.isArray(parseShell(tokens.join('')))),
+    );
     for (const opening of ['(', '$(', '"${']) expect(parseShell(opening.repeat(20_000))).toHaveLength(1);
   });
 });

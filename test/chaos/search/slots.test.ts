@@ -1,12 +1,11 @@
 import { expect, it, vi } from 'vitest';
-import { deferred } from '../../../src/base/deferred.ts';
 import { Slots } from '../../../src/chaos/search/slots.ts';
 
 vi.mock('../../../src/base/system/cpu.ts', () => ({ sampleCpu() {}, idleShare: () => 0 }));
 
 it('has no room beside a run with one job', async () => {
   const slots = new Slots(1);
-  const trial = deferred();
+  const trial = Promise.withResolvers<void>();
   const running = slots.use(() => trial.promise);
   expect(await slots.room()).toBe('none');
   trial.resolve();
@@ -16,7 +15,7 @@ it('has no room beside a run with one job', async () => {
 
 it('has room on a busy machine for a run that mostly waits, once the others have started', async () => {
   const slots = new Slots(null);
-  const trial = deferred();
+  const trial = Promise.withResolvers<void>();
   const running = [1, 2].map(() => slots.use(() => trial.promise));
   expect(await slots.room()).toBe('mostly-waiting');
   slots.startupMs = 3_600_000;

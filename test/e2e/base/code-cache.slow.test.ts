@@ -92,13 +92,13 @@ it('runs a bundle that is not ASCII', async () => {
 });
 
 it('tells an old Node which version it needs', async () => {
-  const { exitCode, stderr } = await start(join(dist, 'etcd.js'), [], { versions: { node: '20.18.3' } });
-  expect([exitCode, stderr]).toEqual([1, `etcd: needs Node 20.19 or newer, this is 20.18.3 (${process.execPath})`]);
+  const { exitCode, stderr } = await start(join(dist, 'etcd.js'), [], { versions: { node: '24.23.0' } });
+  expect([exitCode, stderr]).toEqual([1, `etcd: needs Node 26 or newer, this is 24.23.0 (${process.execPath})`]);
 });
 
 describe('a cache', () => {
   it.each([
-    ['version', { versions: { ...process.versions, node: '20.19.1' } }],
+    ['version', { versions: { ...process.versions, node: '26.0.0' } }],
     ['platform', { platform: 'freebsd' }],
     ['architecture', otherNode],
     ['build', { execPath: '/bin/sh' }],

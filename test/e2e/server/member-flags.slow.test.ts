@@ -48,11 +48,8 @@ it("--enable-pprof serves V8's profiles, and nothing else does", async () => {
   ]);
 });
 
-it.runIf(canReusePort)(
-  'with --socket-reuse-port, two members listen on one port (needs Linux and Node 22.12)',
-  async () => {
-    const [client = 0, ...peers] = await freePorts(3);
-    for (const peer of peers)
-      await (await newMember({ ports: [client, peer], flags: ['--socket-reuse-port'] })).start().ready;
-  },
-);
+it.runIf(canReusePort)('with --socket-reuse-port, two members listen on one port (needs Linux)', async () => {
+  const [client = 0, ...peers] = await freePorts(3);
+  for (const peer of peers)
+    await (await newMember({ ports: [client, peer], flags: ['--socket-reuse-port'] })).start().ready;
+});

@@ -6,7 +6,5 @@ it('takes at most eight messages and 4800 function calls for a put at the leader
   skip(process.platform !== 'linux', 'the limit was measured on Linux');
   const calls = await callsOfPut(60);
   expect(messagesAmong(calls)).toBeLessThan(8.5);
-  // Node's own share differs between its versions.
-  const limit = process.versions.node.startsWith('20.') ? 4800 : 5300;
-  expect(totalOf(calls)).toBeLessThanOrEqual(limit);
+  expect(totalOf(calls)).toBeLessThanOrEqual(5300);
 });

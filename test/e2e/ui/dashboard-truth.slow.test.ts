@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import { execa } from 'execa';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { campaignBehind } from '../../../src/supervisor/observe/campaigns.ts';
 import { isMember, type Observation } from '../../../src/supervisor/observe/model.ts';
@@ -39,8 +39,8 @@ const skewMs = 20;
 type Logs = ReadonlyMap<string, readonly ZapLine[]>;
 
 it(`says only what is true under the faults of seed ${seed}`, { timeout: 180_000 }, async () => {
-  const [order = []] = fc.sample(fc.shuffledSubarray(faults, { minLength: faults.length }), { seed, numRuns: 1 });
-  const seconds = fc.sample(fc.constantFrom(...sequels), { seed, numRuns: faults.length });
+  const [order = []] = await fc.sample(fc.shuffledSubarray(faults, { minLength: faults.length }), { seed, numRuns: 1 });
+  const seconds = await fc.sample(fc.constantFrom(...sequels), { seed, numRuns: faults.length });
   const { start, clusterctl, controlFolder } = await detachedCluster(3);
   await start('--etcd-flags=--heartbeat-interval 40 --election-timeout 400');
   const run = await joinRun(controlFolder);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LeaseSchedule } from '../../../src/etcd/client/lease-schedule.ts';
 
@@ -28,8 +28,8 @@ describe('the renewals of a lease', () => {
     expect(schedule.nextMs()).toBeNull();
   });
 
-  it('keep the lease as long as one of them is answered in time', () => {
-    fc.assert(
+  it('keep the lease as long as one of them is answered in time', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 50 }), (answers) => {
         const schedule = new LeaseSchedule(5000);
         schedule.add(1n, 0);

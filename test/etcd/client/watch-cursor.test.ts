@@ -1,5 +1,5 @@
 /** A watch that changes servers at any moment, even between the fragments of a response, gets every event once. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { WatchCursor } from '../../../src/etcd/client/watch-cursor.ts';
 import { type WatchResponse, watchCreateRequest, watchResponse } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
@@ -36,13 +36,13 @@ describe('a watch', () => {
     ['from now on', 0],
     ['from a revision', 3],
     ['from a revision to come', 9],
-  ])('%s gets each event once, in order, whole revisions at a time', (_, startRevision) => {
+  ])('%s gets each event once, in order, whole revisions at a time', async (_, startRevision) => {
     const run = fc.record({
       steps: fc.array(step, { maxLength: 60 }),
       raced: fc.integer({ min: 0, max: 3 }),
       losesFirst: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(run, ({ steps, raced, ...lost }) => {
         let { losesFirst } = lost;
         let revision = 5;

@@ -23,7 +23,7 @@ afterEach(() => {
 async function clientBefore(take: (stream: ServerHttp2Stream, message: Buffer) => void): Promise<EtcdClient> {
   const { address, close } = await grpcServer((stream) => {
     stream.on('data', (chunk: Buffer) => {
-      for (let rest = chunk; rest.length > 0; ) {
+      for (let rest = chunk; rest.length > 0;) {
         const end = 5 + rest.readUInt32BE(1);
         take(stream, rest.subarray(5, end));
         rest = rest.subarray(end);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { declaredLength, MessageAssembler, prefixBytes, writePrefix } from '../../../src/etcd/grpc/framing.ts';
 
@@ -20,8 +20,8 @@ function takeAll(assembler: MessageAssembler, chunk: Buffer): { flags: number; m
 }
 
 describe('the message assembler', () => {
-  it('finds the same messages however they are cut', () => {
-    fc.assert(
+  it('finds the same messages however they are cut', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.uint8Array({ maxLength: 50 }), fc.nat({ max: 1 })), { maxLength: 8 }),
         fc.array(fc.nat({ max: 400 }), { maxLength: 20 }),

@@ -1,5 +1,5 @@
 /** Random messages of any table. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AnyMessageCodec, Field } from '../../../src/etcd/proto/table.ts';
 
 /** Makes values for a kind of field. Numbers go up to 2^53, and down to -2^53 if the kind is signed. */

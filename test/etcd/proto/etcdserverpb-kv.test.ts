@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ProtoError } from '../../../src/etcd/proto/codec.ts';
 import { nestingMax } from '../../../src/etcd/proto/decoder.ts';
@@ -44,8 +44,8 @@ function hex(bytes: Uint8Array): string {
 }
 
 describe('requests have the bytes that protobufjs writes and read back as they were', () => {
-  it('RangeRequest', () => {
-    fc.assert(
+  it('RangeRequest', async () => {
+    await fc.assert(
       fc.property(rangeRequest, (request) => {
         const bytes = encodeRangeRequest(request);
         expect(hex(bytes)).toBe(theirs('RangeRequest', schemaFields(request)));
@@ -54,8 +54,8 @@ describe('requests have the bytes that protobufjs writes and read back as they w
     );
   });
 
-  it('PutRequest', () => {
-    fc.assert(
+  it('PutRequest', async () => {
+    await fc.assert(
       fc.property(putRequest, (request) => {
         const bytes = encodePutRequest(request);
         expect(hex(bytes)).toBe(theirs('PutRequest', schemaFields(request)));
@@ -64,8 +64,8 @@ describe('requests have the bytes that protobufjs writes and read back as they w
     );
   });
 
-  it('DeleteRangeRequest', () => {
-    fc.assert(
+  it('DeleteRangeRequest', async () => {
+    await fc.assert(
       fc.property(deleteRangeRequest, (request) => {
         const bytes = encodeDeleteRangeRequest(request);
         expect(hex(bytes)).toBe(theirs('DeleteRangeRequest', schemaFields(request)));
@@ -74,8 +74,8 @@ describe('requests have the bytes that protobufjs writes and read back as they w
     );
   });
 
-  it('TxnRequest, nested', () => {
-    fc.assert(
+  it('TxnRequest, nested', async () => {
+    await fc.assert(
       fc.property(txnRequest, (request) => {
         const bytes = encodeTxnRequest(request);
         expect(hex(bytes)).toBe(theirs('TxnRequest', schemaTxn(request)));
@@ -84,8 +84,8 @@ describe('requests have the bytes that protobufjs writes and read back as they w
     );
   });
 
-  it('CompactionRequest', () => {
-    fc.assert(
+  it('CompactionRequest', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), fc.boolean(), (revision, physical) => {
         const bytes = encodeCompactionRequest({ revision, physical });
         expect(hex(bytes)).toBe(theirs('CompactionRequest', schemaFields({ revision, physical })));
@@ -212,8 +212,8 @@ describe('malformed requests', () => {
     expect(tables.rangeRequest.decode(Buffer.from('20ffffffffffffffff7f', 'hex')).revision).toBe(2 ** 53 - 1);
   });
 
-  it('any bytes are either decoded or refused with a ProtoError', () => {
-    fc.assert(
+  it('any bytes are either decoded or refused with a ProtoError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         for (const decode of [tables.rangeRequest.decode, tables.putRequest.decode, decodeTxnRequest])
           expect(refusal(decode, hex(bytes))).not.toContain('not a ProtoError');

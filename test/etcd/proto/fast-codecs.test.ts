@@ -1,6 +1,6 @@
 /** The codecs of the hot paths write and read the same bytes as the tables. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Writer } from '../../../src/etcd/proto/codec.ts';
 import type { ResponseOp, TxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
@@ -26,8 +26,8 @@ import * as requests from '../../support/kv-requests.ts';
 import { arbitraryMessage } from './arbitrary-message.ts';
 
 /** Checks that `rewrite` gives the bytes of the table. It gets these bytes, and the message that they stand for. */
-function agrees<M>(table: AnyMessageCodec, rewrite: (bytes: Buffer, value: M) => Uint8Array): void {
-  fc.assert(
+async function agrees<M>(table: AnyMessageCodec, rewrite: (bytes: Buffer, value: M) => Uint8Array): Promise<void> {
+  await fc.assert(
     fc.property(arbitraryMessage(table), (value) => {
       const bytes = table.encode(value);
       expect(Buffer.from(rewrite(bytes, value as M)).toString('hex'), table.name).toBe(bytes.toString('hex'));
@@ -37,8 +37,8 @@ function agrees<M>(table: AnyMessageCodec, rewrite: (bytes: Buffer, value: M) =>
 }
 
 describe('transactions', () => {
-  it('are read and written as by their tables', () => {
-    agrees(kv.txnRequest, (bytes) => requests.encodeTxnRequest(decodeTxnRequest(bytes)));
+  it('are read and written as by their tables', async () => {
+    await agrees(kv.txnRequest, (bytes) => requests.encodeTxnRequest(decodeTxnRequest(bytes)));
   });
 });
 
@@ -73,11 +73,13 @@ function answered(response: kv.TxnResponseMessage): kv.TxnResponseMessage {
 }
 
 describe('responses of the KV service', () => {
-  it('are written as by their tables', () => {
-    agrees<Range>(kv.rangeResponse, (_, value) => responses.encodeRangeResponse(fastRange(value)));
-    agrees<Put>(kv.putResponse, (_, value) => responses.encodePutResponse(fastPut(value)));
-    agrees<DeleteRange>(kv.deleteRangeResponse, (_, value) => responses.encodeDeleteRangeResponse(fastDelete(value)));
-    fc.assert(
+  it('are written as by their tables', async () => {
+    await agrees<Range>(kv.rangeResponse, (_, value) => responses.encodeRangeResponse(fastRange(value)));
+    await agrees<Put>(kv.putResponse, (_, value) => responses.encodePutResponse(fastPut(value)));
+    await agrees<DeleteRange>(kv.deleteRangeResponse, (_, value) =>
+      responses.encodeDeleteRangeResponse(fastDelete(value)),
+    );
+    await fc.assert(
       fc.property(arbitraryMessage(kv.txnResponse), (value) => {
         const response = answered(value as unknown as kv.TxnResponseMessage);
         expect(responses.encodeTxnResponse(fastTxn(response)).toString('hex')).toBe(
@@ -90,8 +92,8 @@ describe('responses of the KV service', () => {
 });
 
 describe('a KeyValue', () => {
-  it('is read and written as by its table', () => {
-    agrees<KeyValue>(keyValue, (bytes, value) => {
+  it('is read and written as by its table', async () => {
+    await agrees<KeyValue>(keyValue, (bytes, value) => {
       expect(Buffer.from(encodeKeyValue(value)).equals(bytes)).toBe(true);
       return encodeKeyValue(keyValue.decode(bytes));
     });
@@ -99,19 +101,19 @@ describe('a KeyValue', () => {
 });
 
 describe('the messages of Raft', () => {
-  it('are read and written as by their tables', () => {
-    agrees(raftEntry, (bytes) => {
+  it('are read and written as by their tables', async () => {
+    await agrees(raftEntry, (bytes) => {
       const entry = raftEntry.decode(bytes);
       const writer = Writer.sized(sizeEntry(entry));
       writeEntry(writer, entry);
       return writer.bytes;
     });
-    agrees(raftHardState, (bytes) => encodeHardState(raftHardState.decode(bytes)));
+    await agrees(raftHardState, (bytes) => encodeHardState(raftHardState.decode(bytes)));
   });
 
-  it('have no responses in them when they are sent', () => {
+  it('have no responses in them when they are sent', async () => {
     const table: AnyMessageCodec = raftMessage;
-    fc.assert(
+    await fc.assert(
       fc.property(arbitraryMessage(table), (value) => {
         const sent = table.encode({ ...value, responses: [] }).toString('hex');
         expect(encodeMessage(raftMessage.decode(table.encode(value))).toString('hex')).toBe(sent);
@@ -133,11 +135,11 @@ describe('an InternalRaftRequest', () => {
     authRevision: fc.maxSafeNat(),
   });
 
-  it('is read and written as by its table, with every kind of request', () => {
+  it('is read and written as by its table, with every kind of request', async () => {
     for (const { property, field } of internalRaftRequest.rows) {
       const table = field.codec.message?.();
       if (table === undefined || property === 'header') continue;
-      fc.assert(
+      await fc.assert(
         fc.property(header, arbitraryMessage(table), (requester, request) => {
           const bytes = internalRaftRequest.encode(
             internalRaftRequest.create({ header: requester, [property]: request }),
@@ -168,9 +170,9 @@ describe('a record of the WAL', () => {
     data: optional(3, 'data', bytesType),
   });
 
-  it('is read as by its table', () => {
+  it('is read as by its table', async () => {
     const type = fc.constantFrom(...Object.values(recordType));
-    fc.assert(
+    await fc.assert(
       fc.property(type, fc.nat(2 ** 32 - 1), fc.option(fc.uint8Array({ maxLength: 300 })), (type, crc, data) => {
         const bytes = walRecord.encode({ type, crc, data });
         const view = new RecordView();

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { err, ok } from '../../../src/base/result.ts';
 import { finish } from '../../../src/base/work.ts';
@@ -77,9 +77,9 @@ describe('JSON is read as etcd reads it', () => {
 });
 
 describe('every message', () => {
-  it('reads back from its JSON as it was', () => {
+  it('reads back from its JSON as it was', async () => {
     for (const table of tables.values())
-      fc.assert(
+      await fc.assert(
         fc.property(arbitraryMessage(table), (value) => {
           const read = finish(readJson(table, only(printEncoded(table, table.encode(value)))));
           expect(read.ok && read.value.toString('hex')).toBe(table.encode(value).toString('hex'));
@@ -90,10 +90,10 @@ describe('every message', () => {
 });
 
 describe('a stream of values', () => {
-  const text = fc.json({ noUnicodeString: false }).map((json) => Buffer.from(json));
+  const text = fc.json({ stringUnit: 'binary' }).map((json) => Buffer.from(json));
 
-  it('is cut in the same places, however it arrives', () => {
-    fc.assert(
+  it('is cut in the same places, however it arrives', async () => {
+    await fc.assert(
       fc.property(fc.array(text, { maxLength: 4 }), fc.integer({ min: 1, max: 9 }), (texts, chunkBytes) => {
         const values = valuesOf(Buffer.concat(texts.flatMap((one) => [one, Buffer.from(' \n')])), chunkBytes);
         expect(values.map(String)).toEqual(texts.map(String));
@@ -101,14 +101,14 @@ describe('a stream of values', () => {
     );
   });
 
-  it('has an error exactly where JSON.parse sees one', () => {
+  it('has an error exactly where JSON.parse sees one', async () => {
     const damaged = fc
       .tuple(text, fc.nat(), fc.constantFrom(...'{}[]",:\\01.e-tu \n'))
       .map(([bytes, at, character]) => {
         bytes[at % bytes.length] = character.charCodeAt(0);
         return bytes;
       });
-    fc.assert(
+    await fc.assert(
       fc.property(damaged, (bytes) => {
         const values = valuesOf(Buffer.from(`[${bytes}]`), 5);
         expect(values.every((value) => typeof value !== 'string')).toBe(isJson(`[${bytes}]`));

@@ -1,5 +1,5 @@
 /** Random KV requests, and their form for protobufjs: names from the .proto files, 64-bit integers as text, and no zeros. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type {
   Compare,
   CompareOperand,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   encodeDeletedKeyValue,
@@ -45,8 +45,8 @@ function schemaFields(kv: KeyValue): Record<string, unknown> {
 }
 
 describe('a KeyValue', () => {
-  it('has the bytes that the schema gives it', () => {
-    fc.assert(
+  it('has the bytes that the schema gives it', async () => {
+    await fc.assert(
       fc.property(keyValues, (kv) => {
         const expected = keyValueType.encode(keyValueType.create(schemaFields(kv))).finish();
         expect(hex(encodeKeyValue(kv))).toBe(hex(expected));
@@ -73,8 +73,8 @@ describe('a KeyValue', () => {
 });
 
 describe('an event', () => {
-  it('has the bytes that the schema gives it in a response, and takes key-values as they are', () => {
-    fc.assert(
+  it('has the bytes that the schema gives it in a response, and takes key-values as they are', async () => {
+    await fc.assert(
       fc.property(keyValues, fc.option(keyValues), fc.boolean(), (kv, prevKv, isDelete) => {
         const event = {
           ...(isDelete ? { type: 1 } : {}),

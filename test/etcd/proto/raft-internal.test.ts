@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ProtoError } from '../../../src/etcd/proto/codec.ts';
 import { compareResult, compareTarget } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
@@ -27,8 +27,8 @@ function theirs(object: Record<string, unknown>): string {
 }
 
 describe('InternalRaftRequest', () => {
-  it('splices a request before the header and decodes to it', () => {
-    fc.assert(
+  it('splices a request before the header and decodes to it', async () => {
+    await fc.assert(
       fc.property(id, putRequest, (requestId, put) => {
         const bytes = encodeInternalRequest(requestId, internalField.put, encodePutRequest(put));
         expect(bytes.toString('hex')).toBe(theirs({ put: schemaFields(put), header: { ID: requestId.toString() } }));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ProtoError } from '../../../src/etcd/proto/codec.ts';
 import * as auth from '../../../src/etcd/proto/etcdserverpb-auth.ts';
@@ -40,9 +40,9 @@ function isZero(value: unknown): boolean {
 }
 
 describe('every message of the tables', () => {
-  it('has the bytes that protobufjs writes and reads back as it was', { tags: 'slow' }, () => {
+  it('has the bytes that protobufjs writes and reads back as it was', { tags: 'slow' }, async () => {
     for (const [table, type] of types) {
-      fc.assert(
+      await fc.assert(
         fc.property(arbitraryMessage(table), (value) => {
           const bytes = table.encode(value);
           const theirs = type.encode(type.fromObject(toSchemaObject(table, value))).finish();
@@ -84,12 +84,12 @@ describe('malformed input', () => {
     expect(refuses('08ffffffffffffffffffff01')).toBe('proto: integer overflow');
   });
 
-  it('any bytes are decoded or refused with a ProtoError, by every table', () => {
+  it('any bytes are decoded or refused with a ProtoError, by every table', async () => {
     const bytes = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),
       fc.array(fc.constantFrom(0, 1, 2, 3, 8, 0x0a, 0x12, 0x1a, 0x22, 0x7f, 0x80, 0xff), { maxLength: 60 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...types), bytes, ([table], input) => {
         try {
           table.encode(table.decode(Uint8Array.from(input)));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Reader, sizeVarint64, Writer } from '../../../src/etcd/proto/codec.ts';
 
@@ -17,8 +17,8 @@ const value = fc.oneof(
 );
 
 describe('64-bit varints', () => {
-  it('are written and sized by definition, and read back as unsigned and as signed', () => {
-    fc.assert(
+  it('are written and sized by definition, and read back as unsigned and as signed', async () => {
+    await fc.assert(
       fc.property(value, (one) => {
         const writer = Writer.sized(sizeVarint64(one));
         writer.varint64(one);

@@ -7,7 +7,6 @@ import { text } from 'node:stream/consumers';
 import tls from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { invariant } from '../../../src/base/assert.ts';
-import { deferred } from '../../../src/base/deferred.ts';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { CallInterceptor } from '../../../src/faults/calls/interceptor.ts';
 import { CallLedger } from '../../../src/faults/calls/ledger.ts';
@@ -107,7 +106,7 @@ it('--status-after replaces a pipelined response after the server has got the re
 
 it('holds a request until the nested fault has taken effect', async () => {
   const { call, arm, received, onHit } = await echoRelay();
-  const effect = deferred();
+  const effect = Promise.withResolvers<void>();
   onHit.mockReturnValue(effect.promise);
   arm('--before compact');
   const response = call('a');

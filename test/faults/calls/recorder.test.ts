@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { deferred } from '../../../src/base/deferred.ts';
 import { tracedCallsMax } from '../../../src/faults/calls/ledger.ts';
 import { keyPattern } from '../../../src/faults/protocols/labels.ts';
 import {
@@ -33,7 +32,7 @@ describe.each(Object.entries(conversations))('the record of %s', (_, { opening, 
     expect(JSON.stringify(relay.ledger.trace())).not.toContain('hunter2');
   });
 
-  it('passes every byte unchanged when messages are corrupt', () => {
+  it('passes every byte unchanged when messages are corrupt', async () => {
     const inserted = fc.oneof(
       fc.uint8Array({ maxLength: 4 }).map((bytes) => String.fromCharCode(...bytes)),
       fc.constantFrom(...'\'"`();$*-\n', '/*', '99999999999'),
@@ -56,7 +55,7 @@ describe.each(Object.entries(conversations))('the record of %s', (_, { opening, 
       expect(relay.writes().filter(({ count }) => !(count > 0))).toEqual([]);
     });
     const { FUZZ_RUNS = '100', FUZZ_SEED } = process.env;
-    fc.assert(property, { numRuns: Number(FUZZ_RUNS), ...(FUZZ_SEED && { seed: Number(FUZZ_SEED) }) });
+    await fc.assert(property, { numRuns: Number(FUZZ_RUNS), ...(FUZZ_SEED && { seed: Number(FUZZ_SEED) }) });
   }, 600_000);
 });
 
@@ -90,7 +89,7 @@ describe('a transaction', () => {
   });
 
   it('is committed when its lost response comes in two chunks', async () => {
-    const [relay, closed] = [recorded(), deferred()];
+    const [relay, closed] = [recorded(), Promise.withResolvers<void>()];
     const reset = vi.fn(() => closed.resolve());
     const { play, down } = relay.connect({ reset });
     relay.arm('--label commit --lose-response');
@@ -104,7 +103,7 @@ describe('a transaction', () => {
   it.each(['begin', 'lock tables a write', 'unlock tables', 'set autocommit = 1', 'SET @@SESSION.AUTOCOMMIT=ON'])(
     'is committed by %s in MySQL when the response before it in a pipeline is lost',
     async (statement) => {
-      const [relay, closed] = [recorded(), deferred()];
+      const [relay, closed] = [recorded(), Promise.withResolvers<void>()];
       const reset = vi.fn(() => closed.resolve());
       const { play, down } = relay.connect({ reset });
       play([...mysqlLogin(), [mysql(0, '\x03begin'), ok(0, 1)]]);

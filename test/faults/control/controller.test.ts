@@ -1,5 +1,4 @@
 import { describe, expect, it, vi } from 'vitest';
-import { deferred } from '../../../src/base/deferred.ts';
 import { err, ok } from '../../../src/base/result.ts';
 import { FaultController } from '../../../src/faults/control/controller.ts';
 import { Procedures } from '../../../src/faults/control/procedures.ts';
@@ -314,7 +313,7 @@ describe('a fault', () => {
 
   it.each(['heal --all', 'heal f1'])('ends an election on %s, and leaves no cut and no pause', async (words) => {
     const { faults, links, begin, processes } = setUp();
-    const begun = deferred();
+    const begun = Promise.withResolvers<void>();
     begin(async () => {
       begun.resolve();
       return success;

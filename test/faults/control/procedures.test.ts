@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { expect, it, vi } from 'vitest';
-import { deferred } from '../../../src/base/deferred.ts';
 import { err } from '../../../src/base/result.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { Procedures } from '../../../src/faults/control/procedures.ts';
@@ -86,7 +85,7 @@ it('leaves an alarm to the next run if there is no quorum when the run closes', 
 });
 
 it('cancels a fault in progress when the run closes, and says so', async () => {
-  const started = deferred();
+  const started = Promise.withResolvers<void>();
   const rollingRestart: FaultProcesses['rollingRestart'] = async (_names, signal) => {
     started.resolve();
     await once(signal, 'abort');

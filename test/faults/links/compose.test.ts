@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cutModes } from '../../../src/etcd/admin-protocol.ts';
 import { composeLinks } from '../../../src/faults/links/compose.ts';
@@ -43,8 +43,8 @@ function together(rules: readonly LinkRule[]) {
 }
 
 describe('faults at the same time', () => {
-  it('do to every message on every link what each of them does, and at most one rule of a link is about all types', () => {
-    fc.assert(
+  it('do to every message on every link what each of them does, and at most one rule of a link is about all types', async () => {
+    await fc.assert(
       fc.property(faults, (effects) => {
         const composed = composeLinks(effects);
         for (const from of names) {
@@ -61,9 +61,9 @@ describe('faults at the same time', () => {
     );
   });
 
-  it('leave, healed in any order, what the remaining ones do', () => {
-    fc.assert(
-      fc.property(faults, fc.infiniteStream(fc.nat()), (effects, choices) => {
+  it('leave, healed in any order, what the remaining ones do', async () => {
+    await fc.assert(
+      fc.property(faults, fc.iterator(fc.nat(), { minLength: Number.POSITIVE_INFINITY }), (effects, choices) => {
         let active = [...effects];
         for (const choice of choices) {
           if (active.length === 0) break;

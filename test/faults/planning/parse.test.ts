@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { shellWords } from '../../../src/base/shell-word.ts';
 import { formatMs } from '../../../src/faults/model/words.ts';
@@ -185,7 +185,7 @@ const values = [
 
 it.each(verbs.map((verb) => [verb.type, verb] as const))(
   'every %s survives a round trip through arguments and JSON',
-  (type, verb) => {
+  async (type, verb) => {
     const flags = Object.entries(flagsOf(verb)).map(([name, { takes, values: known }]) => {
       const texts = takes === undefined ? [] : [...values, ...(Array.isArray(known) ? known : [])];
       return [`--${name}`, ...texts.map((text) => `--${name}=${text}`)];
@@ -201,7 +201,7 @@ it.each(verbs.map((verb) => [verb.type, verb] as const))(
     const examples = valid
       .filter((start) => start.length === (type === 'call' ? 3 : 2))
       .map((start): [string[], string[]] => [start, []]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...valid), more, (start, added) => {
         const grow = (all: string[], flag: string) =>
           flag !== '' && parseFault([...all, flag]).ok ? [...all, flag] : all;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { err } from '../../../src/base/result.ts';
 import type { LiveParticipant } from '../../../src/faults/model/live-state.ts';
@@ -169,7 +169,7 @@ describe('what a partition cuts', () => {
     });
   });
 
-  it("is the same when the plan's arguments are reused after a leader change", () => {
+  it("is the same when the plan's arguments are reused after a leader change", async () => {
     const shapes = [
       '--isolate leader',
       '--isolate follower',
@@ -183,7 +183,7 @@ describe('what a partition cuts', () => {
       '--majority',
       '--minority',
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...shapes), fc.constantFrom('a', 'd', 'e'), (shape, next) => {
         const first = plan(`partition ${shape}`, five);
         if (typeof first === 'string') throw new Error(first);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Operation } from '../../../src/faults/model/call.ts';
 import { Http1Decoder } from '../../../src/faults/protocols/http/http1-decoder.ts';
@@ -84,10 +84,10 @@ it('finds the same HTTP/1.1 requests wherever the bytes are split', () => {
   }
 });
 
-it('no decoder throws, or marks a position outside its chunk', () => {
+it('no decoder throws, or marks a position outside its chunk', async () => {
   const byte = fc.oneof(fc.constantFrom(0, 0, 0, 1, 3, 4, 22, 23, 80), fc.nat(255));
   const chunks = fc.array(fc.tuple(fc.constantFrom('up', 'down'), fc.array(byte, { minLength: 1, size: 'medium' })));
-  fc.assert(
+  await fc.assert(
     fc.property(chunks, (sequence) =>
       [new TurnDecoder(), new Http1Decoder(), new Http2Decoder(() => true)].every((decoder) =>
         sequence.every(([direction, chunk]) =>

@@ -1,5 +1,5 @@
 /** Cuts bytes into pieces, as a network may deliver them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Where to cut, as shares of the length. */
 export type Places = readonly number[] | 'everywhere';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Entry, entryType, type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { frameBytesMax, RaftFrames, type StreamType } from '../../../src/faults/proxy/rafthttp/raft-frames.ts';
@@ -101,8 +101,8 @@ function plain(messages: readonly Message[]) {
 }
 
 describe('frames of a raft stream', () => {
-  it('pass byte for byte over any chunking when nothing is lost', () => {
-    fc.assert(
+  it('pass byte for byte over any chunking when nothing is lost', async () => {
+    await fc.assert(
       fc.property(streams, places, ({ type, messages }, cuts) => {
         const whole = encoded(type, messages);
         const frames = new RaftFrames(type);
@@ -114,8 +114,8 @@ describe('frames of a raft stream', () => {
     );
   });
 
-  it('lose whole messages, and the receiver reads the others as they were sent', () => {
-    fc.assert(
+  it('lose whole messages, and the receiver reads the others as they were sent', async () => {
+    await fc.assert(
       fc.property(streams, places, lossPattern, ({ type, messages }, cuts, losses) => {
         const frames = new RaftFrames(type);
         const lose = losing(losses);
@@ -170,7 +170,7 @@ describe('the response to a stream request', () => {
   /** Returns the payload of chunks. */
   function payload(bytes: Buffer): Buffer {
     const parts: Buffer[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const lineEnd = bytes.indexOf('\r\n', at);
       const length = Number.parseInt(bytes.toString('latin1', at, lineEnd), 16);
       parts.push(bytes.subarray(lineEnd + 2, lineEnd + 2 + length));
@@ -180,8 +180,8 @@ describe('the response to a stream request', () => {
     return Buffer.concat(parts);
   }
 
-  it('keeps its head and its messages over any chunking of either kind', () => {
-    fc.assert(
+  it('keeps its head and its messages over any chunking of either kind', async () => {
+    await fc.assert(
       fc.property(streams, places, places, lossPattern, ({ type, messages }, inner, outer, losses) => {
         const whole = Buffer.concat([head, ...chunks(encoded(type, messages), inner)]);
         const response = new StreamResponse(type);
@@ -210,8 +210,8 @@ describe('the response to a stream request', () => {
     'HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello',
     'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nnonsense\r\n',
     'SSH-2.0-OpenSSH_9.2p1\r\n\r\n',
-  ])('passes unchanged if it is none: %j', (text) => {
-    fc.assert(
+  ])('passes unchanged if it is none: %j', async (text) => {
+    await fc.assert(
       fc.property(places, (cuts) => {
         const response = new StreamResponse('msgapp');
         const out = cutAt(Buffer.from(text), cuts).flatMap((chunk) => response.push(chunk, () => true).bytes);

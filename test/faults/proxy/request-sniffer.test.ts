@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { headBytesMax, RequestSniffer } from '../../../src/faults/proxy/rafthttp/request-sniffer.ts';
 import { cutAt, places } from './chunkings.ts';
@@ -51,8 +51,8 @@ function sniff(chunks: readonly Buffer[]) {
 }
 
 describe('the request sniffer', () => {
-  it('knows every request of a connection over any chunking, and passes all bytes on', () => {
-    fc.assert(
+  it('knows every request of a connection over any chunking, and passes all bytes on', async () => {
+    await fc.assert(
       fc.property(fc.array(requests, { maxLength: 6 }), places, (list, cuts) => {
         const whole = Buffer.concat(list.map((one) => one.bytes));
         const { says, bytes, kept } = sniff(cutAt(whole, cuts));
@@ -63,7 +63,7 @@ describe('the request sniffer', () => {
     );
   });
 
-  it('takes anything else for opaque, from there on, and passes all bytes on', () => {
+  it('takes anything else for opaque, from there on, and passes all bytes on', async () => {
     const foreign = fc.oneof(
       fc.uint8Array({ minLength: 1, maxLength: 300 }).map((bytes) => Buffer.from([0x16, 3, 1, ...bytes])),
       fc.constant(Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')),
@@ -72,7 +72,7 @@ describe('the request sniffer', () => {
       fc.constant(Buffer.from('POST /raft HTTP/1.1\r\nContent-Length: many\r\n\r\n')),
       fc.constant(Buffer.from('POST /raft HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n')),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(requests, { maxLength: 3 }), foreign, requests, places, (before, odd, after, cuts) => {
         const whole = Buffer.concat([...before.map((one) => one.bytes), odd, after.bytes]);
         const { says, bytes } = sniff(cutAt(whole, cuts));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SocksHandshake } from '../../../src/faults/proxy/socks-handshake.ts';
 import { cutAt, places } from './chunkings.ts';
@@ -25,9 +25,9 @@ function run(chunks: readonly Buffer[]) {
 }
 
 describe('the SOCKS handshake', () => {
-  it('learns who dials whom, over any chunking', () => {
+  it('learns who dials whom, over any chunking', async () => {
     const ipv4 = [1, 192, 0, 2, 7, 0x09, 0x4c];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ maxLength: 60 }), fc.string({ maxLength: 60 }), places, (username, password, cuts) => {
         const last = greeting(username, password, ipv4);
         expect(run(cutAt(last, cuts))).toEqual({

@@ -25,7 +25,7 @@ describe('the thread of the proxy', () => {
       bundle: true,
       platform: 'node',
       format: 'cjs',
-      target: 'node20.19',
+      target: 'node26',
       logLevel: 'warning',
     });
   });

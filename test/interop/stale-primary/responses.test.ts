@@ -223,7 +223,7 @@ async function askRedis(port: number, requests: string): Promise<readonly unknow
   const socket = connect(port, '127.0.0.1');
   const reader = new RespReader('responses');
   const responses: RespValue[] = [];
-  socket.on('data', (chunk) => responses.push(...reader.read(chunk))).write(`${requests}quit\r\n`);
+  socket.on('data', (chunk: Buffer) => responses.push(...reader.read(chunk))).write(`${requests}quit\r\n`);
   await once(socket, 'close');
   return responses.map(comparable);
 }

@@ -30,7 +30,7 @@ describe(`durability, seed ${seed}`, () => {
     const leases = new LeaseLoad(endpoints, 2);
     closers.push(() => leases.close());
     let acknowledgedBefore = 0;
-    for (let killed = 0; killed < kills; ) {
+    for (let killed = 0; killed < kills;) {
       await load.acknowledges(1 + random.below(60));
       const isWhole = random.below(4) === 0;
       const only = `etcd${1 + random.below(3)}`;

@@ -2,7 +2,7 @@
  * Feeds the decoders with what no client should send: JSON, protobuf, headers, frames of HTTP/2 and WebSockets, and lists of revoked
  * certificates. FUZZ_RUNS is the number of inputs for each decoder, and FUZZ_SEED their seed.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { finish } from '../../../src/base/work.ts';
 import { ProtoError } from '../../../src/etcd/proto/codec.ts';
@@ -39,12 +39,12 @@ function input(...pieces: readonly (string | number)[]): fc.Arbitrary<Buffer> {
   );
 }
 
-function fuzz<Ts extends [unknown, ...unknown[]]>(property: fc.IPropertyWithHooks<Ts>): void {
-  fc.assert(property, { seed, numRuns });
+async function fuzz<Ts extends [unknown, ...unknown[]]>(property: fc.Property<Ts>): Promise<void> {
+  await fc.assert(property, { seed, numRuns });
 }
 
 describe(`decoders, seed ${seed}`, () => {
-  it('read any JSON or say what is wrong with it, and print what they have read', () => {
+  it('read any JSON or say what is wrong with it, and print what they have read', async () => {
     const words = [
       'null',
       'true',
@@ -58,10 +58,10 @@ describe(`decoders, seed ${seed}`, () => {
       'd83d',
     ];
     const json = input(...'{}[]:,"\\01-.e \n', ...words, '18446744073709551615', '1e9999', 0xff, 0);
-    fuzz(
+    await fuzz(
       fc.property(json, chunkBytes, table, (bytes, length, message) => {
         const values = new JsonValues(1000);
-        for (let from = 0; ; ) {
+        for (let from = 0; ;) {
           const next = finish(values.next());
           if (next.type === 'value') {
             const read = finish(readJson(message, next.text));
@@ -78,8 +78,8 @@ describe(`decoders, seed ${seed}`, () => {
     );
   });
 
-  it('read any protobuf or throw ProtoError, and write what they have read', () => {
-    fuzz(
+  it('read any protobuf or throw ProtoError, and write what they have read', async () => {
+    await fuzz(
       fc.property(
         input(0, 1, 2, 3, 5, 8, 0x0a, 0x10, 0x12, 0x18, 0x1a, 0x22, 0x7f, 0x80, 0xff),
         table,
@@ -96,9 +96,9 @@ describe(`decoders, seed ${seed}`, () => {
     );
   });
 
-  it('read any frames of a WebSocket or say what is wrong with them', () => {
+  it('read any frames of a WebSocket or say what is wrong with them', async () => {
     const frames = input(0, 1, 5, 125, 126, 0x80, 0x81, 0x82, 0x88, 0x89, 0xfd, 0xfe, 0xff);
-    fuzz(
+    await fuzz(
       fc.property(frames, chunkBytes, (bytes, length) => {
         let received = 0;
         const reader = new FrameReader({
@@ -116,11 +116,11 @@ describe(`decoders, seed ${seed}`, () => {
     );
   });
 
-  it('read any headers or throw HpackError, and say what they mean for gRPC', () => {
+  it('read any headers or throw HpackError, and say what they mean for gRPC', async () => {
     const names = ['grpc-timeout', 'content-type', 'application/grpc+', 'grpc-encoding', 'key-bin', '99999999H', 'YQ='];
     const texts = names.map((name) => String.fromCharCode(name.length) + name);
     const block = input(0, 0x10, 0x1f, 0x20, 0x3f, 0x40, 0x41, 0x7f, 0x80, 0x82, 0x83, 0xbe, 0xbf, 0xff, ...texts);
-    fuzz(
+    await fuzz(
       fc.property(fc.array(block, { maxLength: 5 }), fc.constantFrom(0, 100, 4096), (blocks, tableBytes) => {
         const decoder = new HpackDecoder(tableBytes, 300);
         try {
@@ -137,7 +137,7 @@ describe(`decoders, seed ${seed}`, () => {
     );
   });
 
-  it('read any list of revoked certificates or say what is wrong with it', () => {
+  it('read any list of revoked certificates or say what is wrong with it', async () => {
     const list = input(
       0x30,
       0x80,
@@ -156,7 +156,7 @@ describe(`decoders, seed ${seed}`, () => {
       '\x02\x01\x01',
       '0\0',
     );
-    fuzz(
+    await fuzz(
       fc.property(list, (bytes) => {
         const read = revokedSerials(bytes);
         if (read.ok) for (const serial of read.value) expect(serial).toMatch(/^([0-9a-f]{2})*$/);
@@ -180,7 +180,7 @@ describe(`the client port, seed ${seed}`, () => {
       })
       .map(({ type, flags, streamId, payload }) => frame(type, flags, streamId, payload));
     const call = fc.constantFrom('/t.T/Echo', '/t.T/Stream', '/t.T/EchoStream', '/none');
-    const property = fc.asyncProperty(fc.array(anyFrame, { maxLength: 20 }), call, async (frames, path) => {
+    const property = fc.property(fc.array(anyFrame, { maxLength: 20 }), call, async (frames, path) => {
       const peer = await RawPeer.connect(port, Buffer.concat([Buffer.from(clientPreface), settings()]));
       peer.send(peer.headers(1, requestFields(path)), ...frames);
       peer.socket.end();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import type { AdminLinkRule } from '../../../src/etcd/admin-protocol.ts';
@@ -68,8 +68,8 @@ describe('link rules', () => {
     }
   });
 
-  it('vary delays within the jitter, and lose the share that they say', () => {
-    fc.assert(
+  it('vary delays within the jitter, and lose the share that they say', async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const links = new LinkFaults(seededRandom(seed));
         links.setRules([{ ...whole, delayMs: 50, jitterMs: 20 }]);

@@ -52,14 +52,14 @@ it.each([
   expect(chunks.map(({ packed }) => packed?.length)).toEqual(expected);
 });
 
-it('the chunks together are the range at the start, whatever is written between them', () => {
+it('the chunks together are the range at the start, whatever is written between them', async () => {
   const fields = fc.record({
     limit: fc.integer({ min: -1, max: 70 }),
     keysOnly: fc.boolean(),
     countOnly: fc.boolean(),
     revision: fc.integer({ min: -1, max: 61 }),
   });
-  void fc.assert(
+  await fc.assert(
     fc.property(
       fields,
       fc.integer({ min: 1, max: 2000 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type ApiRange, KeyRanges } from '../../../src/server/auth/key-ranges.ts';
 
@@ -29,8 +29,8 @@ function keysOf({ key, rangeEnd }: ApiRange): readonly Buffer[] {
 }
 
 describe('the ranges that several roles grant', () => {
-  it('cover a request if they have each of its keys', () => {
-    fc.assert(
+  it('cover a request if they have each of its keys', async () => {
+    await fc.assert(
       fc.property(fc.array(range, { maxLength: 6 }), range, (granted, { key, rangeEnd }) => {
         const ranges = new KeyRanges(granted);
         const mine = new Set(granted.flatMap(keysOf));
@@ -42,9 +42,9 @@ describe('the ranges that several roles grant', () => {
     );
   });
 
-  it('cover a set of keys if they have all of them, with few questions', () => {
+  it('cover a set of keys if they have all of them, with few questions', async () => {
     const set = fc.subarray(keys);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(range, { maxLength: 6 }), set, (granted, asked) => {
         const mine = new Set(granted.flatMap(keysOf));
         let questions = 0;

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { goJsonString, JsonError, jsonDepthMax, parseJson } from '../../../src/server/cluster/json.ts';
 
 describe('parseJson', () => {
-  it('agrees with JSON.parse on every document but for integers that it rounds', () => {
-    fc.assert(
+  it('agrees with JSON.parse on every document but for integers that it rounds', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.constantFrom(0, 2), (value, indent) => {
         const text = JSON.stringify(value, null, indent);
         const rounded = (_: string, item: unknown): unknown => (typeof item === 'bigint' ? Number(item) : item);
@@ -51,8 +51,8 @@ describe('goJsonString', () => {
     expect(goJsonString('\ud83d\ude00')).toBe('"\ud83d\ude00"');
   });
 
-  it('is read back as the same text', () => {
-    fc.assert(
+  it('is read back as the same text', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         expect(parseJson(goJsonString(text))).toBe(text);
       }),

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeV2Store, encodeV2Store, hasV2UserData } from '../../../src/server/cluster/v2-store.ts';
 
@@ -32,8 +32,8 @@ describe('the v2 store of a raft snapshot', () => {
     { selector: (member) => member.id, maxLength: 9 },
   );
 
-  it('keeps any membership', () => {
-    fc.assert(
+  it('keeps any membership', async () => {
+    await fc.assert(
       fc.property(
         members,
         fc.uniqueArray(fc.bigInt({ min: 1n, max: (1n << 64n) - 1n }), { maxLength: 5 }),

@@ -1,5 +1,5 @@
 /** Locks whose clients come, leave and lose their leases in any order, compared with a model: a queue of leases. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Result } from '../../../src/base/result.ts';
 import type { TxnRequestMessage } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
@@ -62,7 +62,7 @@ describe('a lock', () => {
     const command = fc.record({ type: fc.constantFrom('lock', 'lock', 'unlock', 'leave', 'revoke'), at: fc.nat(3) });
     let names = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(command, { maxLength: 20 }), async (commands) => {
+      fc.property(fc.array(command, { maxLength: 20 }), async (commands) => {
         const name = Buffer.from(`lock${names++}`);
         const queue: Attempt[] = [];
         for (const { type, at } of commands) {

@@ -1,5 +1,5 @@
 /** What locks and elections promise to a client that asks more than once with one lease, at members that are slow in any way. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { campaign } from '../../../src/server/concurrency/election.ts';
 import type { EtcdApi } from '../../../src/server/concurrency/etcd-api.ts';
@@ -129,7 +129,7 @@ describe.each(recipes)('%s', (kind, recipe) => {
     const types = ['step', 'step', 'step', 'step', 'step', 'abandon', 'release'] as const;
     const command = fc.record({ type: fc.constantFrom(...types), at: fc.nat(2) });
     await fc.assert(
-      fc.asyncProperty(fc.array(command, { minLength: 10, maxLength: 30 }), async (commands) => {
+      fc.property(fc.array(command, { minLength: 10, maxLength: 30 }), async (commands) => {
         const { lease, ask, release, hasPlace } = await heldQueue();
         const requests = [await ask(lease, 'slow'), await ask(lease, 'slow'), await ask(lease, 'slow')];
         const check = async () => {

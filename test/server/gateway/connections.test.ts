@@ -223,7 +223,7 @@ it('ends streams with an error line and a complete answer when the member stops,
 /** Joins the payloads of frames, each with a length of two bytes or fewer. */
 function textOf(frames: Buffer): string {
   let text = '';
-  for (let at = 0; at < frames.length; ) {
+  for (let at = 0; at < frames.length;) {
     const short = frames.readUInt8(at + 1);
     const start = at + (short === 126 ? 4 : 2);
     const length = short === 126 ? frames.readUInt16BE(at + 2) : short;

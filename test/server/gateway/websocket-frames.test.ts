@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { closeFrame, FrameReader, frameOf, opcode } from '../../../src/server/gateway/websocket-frames.ts';
 import { clientFrame } from './websocket-client.ts';
@@ -22,9 +22,9 @@ function read(frames: Uint8Array, chunkBytes = frames.length) {
 const text = (value: string) => Buffer.from(value, 'latin1');
 
 describe('messages', () => {
-  it('arrive whole, however they are split, and whatever comes between their frames', () => {
+  it('arrive whole, however they are split, and whatever comes between their frames', async () => {
     const message = fc.array(fc.string({ maxLength: 300, unit: 'binary-ascii' }), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(message, { maxLength: 4 }),
         fc.integer({ min: 1, max: 90 }),
@@ -52,8 +52,8 @@ describe('messages', () => {
     expect(read(clientFrame(opcode.binary, text(long)), 999).messages).toEqual([long]);
   });
 
-  it('any other bytes are refused or wait for more, and cost no memory', () => {
-    fc.assert(
+  it('any other bytes are refused or wait for more, and cost no memory', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.integer({ min: 1, max: 9 }), (bytes, chunkBytes) => {
         const { messages, fault } = read(bytes, chunkBytes);
         expect(messages.join('').length).toBeLessThanOrEqual(bytes.length);

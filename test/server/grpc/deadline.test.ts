@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Deadline, DeadlineWheel, type Expiring, tickMs } from '../../../src/server/grpc/deadline.ts';
 
@@ -18,9 +18,9 @@ class Member implements Expiring {
 }
 
 describe('the deadline wheel', () => {
-  it('expires every member once, when due and at most a tick late, unless it was removed', () => {
+  it('expires every member once, when due and at most a tick late, unless it was removed', async () => {
     const member = fc.record({ delay: fc.nat({ max: 20_000 }), removedAt: fc.option(fc.nat({ max: 20_000 })) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(member, { maxLength: 20 }), fc.integer({ min: 7, max: 9000 }), (list, step) => {
         const wheel = new DeadlineWheel(12_345);
         const members = list.map(({ delay, removedAt }) => ({ member: new Member(12_345 + delay), delay, removedAt }));

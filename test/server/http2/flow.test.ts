@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ReceiveWindow, sendable, windowMax } from '../../../src/server/http2/flow.ts';
 
 describe('a receive window', () => {
-  it('never grants more than its limit beyond what was consumed, and never loses a byte', () => {
-    fc.assert(
+  it('never grants more than its limit beyond what was consumed, and never loses a byte', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 1000 }),
         fc.array(fc.tuple(fc.boolean(), fc.nat({ max: 400 })), { maxLength: 60 }),
@@ -35,9 +35,9 @@ describe('a receive window', () => {
 });
 
 describe('what may be sent', () => {
-  it('is the least of all bounds and never negative', () => {
+  it('is the least of all bounds and never negative', async () => {
     const window = fc.integer({ min: -windowMax, max: windowMax });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(), window, window, fc.nat(), (wanted, connection, stream, frame) => {
         const bytes = sendable(wanted, connection, stream, frame);
         expect(bytes).toBeGreaterThanOrEqual(0);

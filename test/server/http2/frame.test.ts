@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   ConnectionError,
@@ -45,8 +45,8 @@ const frames = fc.array(
 );
 
 describe('the frame decoder', () => {
-  it('finds the same frames however the stream is cut into chunks', () => {
-    fc.assert(
+  it('finds the same frames however the stream is cut into chunks', async () => {
+    await fc.assert(
       fc.property(frames, fc.array(fc.nat({ max: 800 }), { maxLength: 30 }), (list, cuts) => {
         const { seen, decoder } = collector();
         const stream = Buffer.concat(list.map(encode));

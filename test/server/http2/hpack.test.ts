@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HpackDecoder, HpackError } from '../../../src/server/http2/hpack-decoder.ts';
 import { type HeaderTemplate, HpackEncoder } from '../../../src/server/http2/hpack-encoder.ts';
@@ -188,12 +188,12 @@ const fieldList = fc
   .map((pairs) => pairs.flat());
 
 describe('the encoder', () => {
-  it('is read back by the decoder, whatever it sends and however the peer changes the table', () => {
+  it('is read back by the decoder, whatever it sends and however the peer changes the table', async () => {
     const step = fc.oneof(
       fc.record({ fields: fieldList, repeats: fc.boolean() }),
       fc.nat({ max: 8192 }).map((size) => ({ size })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
         const encoder = new HpackEncoder();
         const decoder = new HpackDecoder(4096, large);
@@ -241,12 +241,12 @@ describe('the encoder', () => {
 });
 
 describe('the dynamic table', () => {
-  it('holds what a plain list of entries would', () => {
+  it('holds what a plain list of entries would', async () => {
     const step = fc.oneof(
       fc.tuple(fc.constant('add' as const), octets, octets),
       fc.tuple(fc.constant('resize' as const), fc.nat({ max: 600 })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const table = new DynamicTable(600);
         let model: { name: string; value: string }[] = [];
@@ -272,8 +272,8 @@ describe('the dynamic table', () => {
 });
 
 describe('the Huffman code', () => {
-  it('is undone by its decoder and takes the size foretold', () => {
-    fc.assert(
+  it('is undone by its decoder and takes the size foretold', async () => {
+    await fc.assert(
       fc.property(octets, (text) => {
         const out = Buffer.alloc(huffmanSize(text) + 1);
         const end = huffmanEncode(text, out, 0);

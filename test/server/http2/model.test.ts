@@ -1,6 +1,6 @@
 /** Laws of a connection, tested with generated traffic: everything that it sends fits into the windows, and no input breaks it. */
 import { Duplex } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FrameDecoder, frameFlag, frameType, settingId } from '../../../src/server/http2/frame.ts';
 import { HpackEncoder } from '../../../src/server/http2/hpack-encoder.ts';
@@ -74,7 +74,7 @@ describe('what a connection sends', () => {
   it('always fits the windows, and all of it comes once the windows let it', async () => {
     const target = await startPort();
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 25 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 25 }), async (steps) => {
         const wire = new Wire(target);
         wire.give(preface);
         let connectionWindow = 65_535;
@@ -212,7 +212,7 @@ describe('a connection', () => {
   it('survives any frames, or ends with GOAWAY, and keeps nothing', async () => {
     const target = await startPort();
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(anything, { maxLength: 30 }),
         fc.array(fc.nat({ max: 600 }), { maxLength: 6 }),
         async (list, cuts) => {

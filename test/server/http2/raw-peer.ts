@@ -89,7 +89,7 @@ export class RawPeer {
       },
       1 << 24,
     );
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       frames.push(chunk);
       this.#wake();
     });

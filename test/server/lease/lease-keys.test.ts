@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { finish } from '../../../src/base/work.ts';
 import { LeaseKeys } from '../../../src/server/lease/lease-keys.ts';
@@ -32,8 +32,8 @@ function walk(next: (from: Uint8Array) => Uint8Array | null): string[] {
 }
 
 describe('the keys of leases', () => {
-  it('are those that a map would hold, in the order of their bytes', () => {
-    fc.assert(
+  it('are those that a map would hold, in the order of their bytes', async () => {
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 600 }), (changes) => {
         const keys = new LeaseKeys();
         const numbers = Array.from({ length: 4 }, () => keys.open());
@@ -67,10 +67,10 @@ describe('the keys of leases', () => {
     );
   });
 
-  it('are read as they are when that begins, whatever becomes of them meanwhile', () => {
+  it('are read as they are when that begins, whatever becomes of them meanwhile', async () => {
     const named = fc.integer({ min: 100, max: 399 });
     const changed = fc.record({ key: named, lease: fc.option(fc.integer({ min: 0, max: 1 })) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(changed, { maxLength: 100 }), (changes) => {
         const keys = new LeaseKeys();
         const numbers = [keys.open(), keys.open()];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { finish, type Work } from '../../../src/base/work.ts';
 import { checkpointIntervalMs, PrimaryLessor, revocationsPerSecond } from '../../../src/server/lease/primary.ts';
@@ -74,7 +74,7 @@ describe('the primary lessor', () => {
     expect(perSecond).toEqual([750, 750, 750, 750]);
   });
 
-  it('delays an inherited lease only while its second is full, and never shortens one', () => {
+  it('delays an inherited lease only while its second is full, and never shortens one', async () => {
     const crowds = fc.array(fc.record({ ttl: fc.integer({ min: 1, max: 8 }), count: fc.nat(1_500) }), { maxLength: 4 });
     const property = fc.property(crowds, (some) => {
       const ttls = [...some, { ttl: 3, count: revocationsPerSecond }].flatMap(({ ttl, count }) =>
@@ -90,7 +90,7 @@ describe('the primary lessor', () => {
         taken += expired.length;
       }
     });
-    fc.assert(property, { numRuns: 10 });
+    await fc.assert(property, { numRuns: 10 });
   });
 });
 
@@ -189,8 +189,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe('whatever happens', () => {
-  it('no lease ends before its time to live after the last acknowledged renewal, and every one ends', () => {
-    fc.assert(
+  it('no lease ends before its time to live after the last acknowledged renewal, and every one ends', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         let nowMs = 0;
         let primary = new PrimaryLessor({ retryMs, checkpointIntervalMs: 3_000 });

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { TimeQueue } from '../../../src/server/lease/time-queue.ts';
 
 /** Null deletes the lease. */
 const change = fc.record({ id: fc.bigInt(0n, 30n), atMs: fc.option(fc.nat(50), { freq: 4 }) });
 
-it('the queue of leases gives the earliest, whatever was set, moved, deleted and cleared', () => {
-  fc.assert(
+it('the queue of leases gives the earliest, whatever was set, moved, deleted and cleared', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 120 }), fc.nat(120), (changes, clearedAt) => {
       const queue = new TimeQueue();
       const model = new Map<bigint, number>();

@@ -209,8 +209,8 @@ describe('the text format', () => {
     expect(formatFloat(value)).toBe(text);
   });
 
-  test('a printed number reads back as itself', () => {
-    void fc.assert(
+  test('a printed number reads back as itself', async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true }), (value) => {
         expect(Number(formatFloat(value).replace('Inf', 'Infinity'))).toBe(value);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareKeys } from '../../../src/server/mvcc/key-range.ts';
 import { PageTree } from '../../../src/server/mvcc/page-tree.ts';
@@ -73,8 +73,8 @@ const keys = fc.oneof(
 const commands = fc.array(fc.record({ remove: fc.boolean(), key: keys }), { maxLength: 600 });
 
 describe('the tree of keys', () => {
-  it('holds what was inserted and not removed, in the order of the bytes', () => {
-    fc.assert(
+  it('holds what was inserted and not removed, in the order of the bytes', async () => {
+    await fc.assert(
       fc.property(commands, (steps) => {
         const tester = new Tester();
         for (const { remove, key } of steps) {
@@ -87,25 +87,29 @@ describe('the tree of keys', () => {
     );
   });
 
-  it('grows and shrinks over several levels', { tags: 'slow' }, () => {
-    fc.assert(
-      fc.property(fc.infiniteStream(fc.nat(40_000)), fc.boolean(), (numbers, isSequential) => {
-        const tester = new Tester();
-        const keyOf = (n: number) => Buffer.from(`/registry/${n % 7}/minions/${n}`);
-        const taken: Uint8Array[] = [];
-        for (let i = 0; i < 8000; i++) {
-          const key = keyOf(isSequential ? 10_000 + i : (numbers.next().value ?? 0));
-          tester.insert(key);
-          taken.push(key);
-        }
-        tester.check();
-        for (const key of taken.slice(0, 7000)) if (tester.model.has(textOf(key))) tester.remove(key);
-        tester.check();
-        for (const key of taken.slice(0, 500)) tester.insert(key);
-        for (const key of taken) if (tester.model.has(textOf(key))) tester.remove(key);
-        tester.check();
-        expect(tester.tree.bytes).toBeLessThan(100_000);
-      }),
+  it('grows and shrinks over several levels', { tags: 'slow' }, async () => {
+    await fc.assert(
+      fc.property(
+        fc.iterator(fc.nat(40_000), { minLength: Number.POSITIVE_INFINITY }),
+        fc.boolean(),
+        (numbers, isSequential) => {
+          const tester = new Tester();
+          const keyOf = (n: number) => Buffer.from(`/registry/${n % 7}/minions/${n}`);
+          const taken: Uint8Array[] = [];
+          for (let i = 0; i < 8000; i++) {
+            const key = keyOf(isSequential ? 10_000 + i : (numbers.next().value ?? 0));
+            tester.insert(key);
+            taken.push(key);
+          }
+          tester.check();
+          for (const key of taken.slice(0, 7000)) if (tester.model.has(textOf(key))) tester.remove(key);
+          tester.check();
+          for (const key of taken.slice(0, 500)) tester.insert(key);
+          for (const key of taken) if (tester.model.has(textOf(key))) tester.remove(key);
+          tester.check();
+          expect(tester.tree.bytes).toBeLessThan(100_000);
+        },
+      ),
       { numRuns: 4 },
     );
   });
@@ -158,8 +162,8 @@ describe('the tree of keys', () => {
     600_000,
   );
 
-  it('finds the place where a key that is not there belongs', () => {
-    fc.assert(
+  it('finds the place where a key that is not there belongs', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(keys, { maxLength: 300, selector: textOf }), keys, (inserted, probe) => {
         const tester = new Tester();
         for (const key of inserted) tester.insert(key);

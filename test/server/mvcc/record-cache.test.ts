@@ -1,14 +1,14 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RecordCache } from '../../../src/server/mvcc/record-cache.ts';
 
 const mebibyte = 1024 * 1024;
 
 describe('the cache of records', () => {
-  it('gives what was put last under a revision, or nothing', () => {
+  it('gives what was put last under a revision, or nothing', async () => {
     const revision = fc.constantFrom(1, 2, 2 ** 17 + 1, 2 ** 17 + 2, 2 ** 40 + 1);
     const add = fc.record({ main: revision, sub: fc.nat(2), text: fc.string() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(add, { maxLength: 50 }), (adds) => {
         const cache = new RecordCache();
         const model = new Map<string, string>();

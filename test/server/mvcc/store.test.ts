@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KeyValue, keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import { KeyIndex } from '../../../src/server/mvcc/key-index.ts';
@@ -263,8 +263,8 @@ function plain(kv: KeyValue): object {
 }
 
 describe('the store', () => {
-  it('answers as the naive model does, at every revision, between and after compactions', () => {
-    fc.assert(
+  it('answers as the naive model does, at every revision, between and after compactions', async () => {
+    await fc.assert(
       fc.property(commands, (steps) => {
         const tester = new Tester();
         for (const step of steps) tester.run(step);
@@ -274,8 +274,8 @@ describe('the store', () => {
     );
   });
 
-  it('does so with hundreds of keys, too', () => {
-    fc.assert(
+  it('does so with hundreds of keys, too', async () => {
+    await fc.assert(
       fc.property(fc.array(largeCommand, { minLength: 10, maxLength: 24 }), (steps) => {
         const tester = new Tester();
         for (const step of steps) tester.run(step);
@@ -302,8 +302,8 @@ describe('the store', () => {
     expect([countAt(0), countAt(store.revision - 1)]).toEqual([300, 500]);
   });
 
-  it('can be indexed anew from its records', () => {
-    fc.assert(
+  it('can be indexed anew from its records', async () => {
+    await fc.assert(
       fc.property(commands, (steps) => {
         const tester = new Tester();
         for (const step of steps) if (step.type !== 'range' && step.type !== 'hash') tester.run(step);
@@ -324,8 +324,8 @@ describe('the store', () => {
     );
   });
 
-  it('hashes the same whenever compactions are carried out', () => {
-    fc.assert(
+  it('hashes the same whenever compactions are carried out', async () => {
+    await fc.assert(
       fc.property(commands, fc.array(fc.nat(3), { minLength: 80, maxLength: 80 }), (steps, stepsBetween) => {
         const eager = new Tester();
         const lazy = new Tester();

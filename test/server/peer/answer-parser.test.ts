@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AnswerParser } from '../../../src/server/peer/answer-parser.ts';
 
@@ -25,10 +25,10 @@ const chunked = 'HTTP/1.1 200 OK\r\nX-Server-Version: 3.6.5\r\nTransfer-Encoding
 const sizes = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 });
 
 describe('the answer to a request for a stream', () => {
-  it('has the same body however its chunks are written and cut', () => {
+  it('has the same body however its chunks are written and cut', async () => {
     const data = fc.string({ unit: fc.constantFrom('a', '0', '\r', '\n', 'ÿ'), minLength: 1, maxLength: 300 });
     const chunk = fc.record({ data, zeros: fc.nat(7), isUpper: fc.boolean(), rest: fc.constantFrom('', ';a=b', ' ') });
-    void fc.assert(
+    await fc.assert(
       fc.property(fc.array(chunk), sizes, fc.boolean(), (chunks, cuts, ends) => {
         const written = chunks.map(({ data, zeros, isUpper, rest }) => {
           const size = '0'.repeat(zeros) + data.length.toString(16);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { type Direction, type HeldFate, HeldMessages } from '../../../src/server/peer/held-messages.ts';
@@ -24,7 +24,7 @@ class Bench {
 }
 
 describe('held messages', () => {
-  it('go on in the order of their link and direction, each once or never, however often they are looked at', () => {
+  it('go on in the order of their link and direction, each once or never, however often they are looked at', async () => {
     const fate = fc.constantFrom<HeldFate>('hold', 'proceed', 'lose', 'tell');
     const step = fc.oneof(
       fc.record({
@@ -32,9 +32,12 @@ describe('held messages', () => {
         direction: fc.constantFrom<Direction>('outgoing', 'incoming'),
         peer: fc.constantFrom(...peers),
       }),
-      fc.record({ type: fc.constant('review' as const), fates: fc.infiniteStream(fate) }),
+      fc.record({
+        type: fc.constant('review' as const),
+        fates: fc.iterator(fate, { minLength: Number.POSITIVE_INFINITY }),
+      }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const bench = new Bench();
         const lineOf: string[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { humanBytes } from '../../../src/base/human-bytes.ts';
 import { ByteQueue } from '../../../src/server/peer/byte-queue.ts';
@@ -8,8 +8,8 @@ import { UrlPicker } from '../../../src/server/peer/url-picker.ts';
 import { servesStreams, versionConflict } from '../../../src/server/peer/versions.ts';
 
 describe('ByteQueue', () => {
-  it('gives back what was pushed, cut anywhere', () => {
-    fc.assert(
+  it('gives back what was pushed, cut anywhere', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 9 })), fc.array(fc.nat(12)), (chunks, takes) => {
         const queue = new ByteQueue();
         const pushed = Buffer.concat(chunks);

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Entry, entryType, type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { ChunkBuffer, referencedBytesMin } from '../../../src/server/peer/chunk-buffer.ts';
@@ -131,8 +131,8 @@ function plain(message: Message): unknown {
 }
 
 describe('appends', () => {
-  it('of any kind and order survive msgappv2', () => {
-    fc.assert(
+  it('of any kind and order survive msgappv2', async () => {
+    await fc.assert(
       fc.property(
         fc.array(append, { maxLength: 12 }),
         fc.array(fc.integer({ min: 1, max: 50_000 }), { minLength: 1 }),
@@ -145,8 +145,8 @@ describe('appends', () => {
     );
   });
 
-  it('use the short frame exactly when index and both terms continue the stream', () => {
-    fc.assert(
+  it('use the short frame exactly when index and both terms continue the stream', async () => {
+    await fc.assert(
       fc.property(fc.array(append, { maxLength: 12 }), (messages) => {
         const encoder = newStreamEncoder('msgapp');
         let state = { term: 0, index: 0 };

@@ -1,5 +1,5 @@
 /** A proxy's watches before members that lag, each by its own amount, and before clients that stop reading. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { statusCode } from '../../../src/etcd/grpc/status.ts';
 import { responseHeader } from '../../../src/etcd/proto/etcdserverpb-header.ts';
@@ -160,7 +160,7 @@ function check(rig: Rig, client: Client, cancelled: ReadonlySet<bigint>): void {
   for (const { key, next } of open.values()) expect(rig.written(key, next), 'events that never came').toEqual([]);
 }
 
-it('every watcher gets each of its events once, in order, from a watch with its own token', () => {
+it('every watcher gets each of its events once, in order, from a watch with its own token', async () => {
   const kinds =
     'put put put put step step step step step step watch watch past cancel progress progress stall drain compact'.split(
       ' ',
@@ -193,7 +193,7 @@ it('every watcher gets each of its events once, in order, from a watch with its 
     for (const { call } of clients) call.cancel();
     expect(rig.sources).toEqual([]);
   });
-  fc.assert(property, { numRuns: sweep(800) });
+  await fc.assert(property, { numRuns: sweep(800) });
 });
 
 describe('watches at a proxy', () => {

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Entry, entryType } from '../../../src/etcd/proto/raftpb.ts';
 import { Log } from '../../../src/server/raft/log.ts';
 
 const steps = fc.array(fc.tuple(fc.constantFrom('append', 'replace', 'compact'), fc.nat(12)), { maxLength: 40 });
 
-test('the log answers as a plain list of all entries would, however it is replaced and compacted', () => {
-  fc.assert(
+test('the log answers as a plain list of all entries would, however it is replaced and compacted', async () => {
+  await fc.assert(
     fc.property(steps, fc.nat(), fc.nat(), (all, someIndex, someTerm) => {
       const log = new Log({ index: 0, term: 0 }, [], 0);
       const list: Entry[] = [];

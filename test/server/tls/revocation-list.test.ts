@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { revokedSerials } from '../../../src/server/tls/revocation-list.ts';
 
@@ -36,9 +36,9 @@ describe('a certificate revocation list', () => {
     expect(read(hex)).toEqual({ ok: false, error });
   });
 
-  it('is never misread when bytes are missing or changed, but refused or read to its end', () => {
+  it('is never misread when bytes are missing or changed, but refused or read to its end', async () => {
     const whole = Buffer.from(made.two, 'hex');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.nat(255), (at, byte) => {
         expect(revokedSerials(whole.subarray(0, at)).ok).toBe(false);
         const changed = Buffer.from(whole);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { watchCreateRequest } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
 import { WatchStream } from '../../../src/server/watch/watch-stream.ts';
@@ -115,8 +115,8 @@ function isTwofold({ puts, deletes }: Write): boolean {
 }
 
 describe('every watcher', () => {
-  it('gets each event of its keys once and in order, those of a revision together, or is told of its end', () => {
-    fc.assert(
+  it('gets each event of its keys once and in order, those of a revision together, or is told of its end', async () => {
+    await fc.assert(
       fc.property(fc.array(command, { maxLength: 200, size: 'max' }), (commands) => {
         const watched = new WatchedStore({ revisions: 3, bytes: 200, skipsBeyond: 0 });
         // Two of the clients are slow.
@@ -257,9 +257,9 @@ describe('a compaction', () => {
     expect(client.responses.slice(ended)).toEqual(['0 canceled compact 21 (0)']);
   });
 
-  it('ends nobody who had come in time, as long as clients read now and then', () => {
+  it('ends nobody who had come in time, as long as clients read now and then', async () => {
     const others = command.filter(({ type }) => type !== 'cutOff' && type !== 'install');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(others, { maxLength: 200, size: 'max' }), (commands) => {
         const watched = new WatchedStore({ revisions: 3, bytes: 200, skipsBeyond: 0 });
         for (const unreadMax of [Number.POSITIVE_INFINITY, 1, 3]) watched.connect(unreadMax);

@@ -26,7 +26,7 @@ export class SimFile {
 
   read(into: Uint8Array, position: number): number {
     const count = Math.max(0, Math.min(into.length, this.length - position));
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const at = position + done;
       const from = at % sectorBytes;
       const share = Math.min(sectorBytes - from, count - done);
@@ -39,7 +39,7 @@ export class SimFile {
 
   /** Writes bytes. They must never be changed afterwards, because the file keeps them. */
   write(bytes: Buffer, position: number): void {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const at = position + done;
       const from = at % sectorBytes;
       const share = Math.min(sectorBytes - from, bytes.length - done);

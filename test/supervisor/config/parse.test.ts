@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../../src/base/files/problem.ts';
 import { configJsonSchema, type KnownProcesses, parseConfig } from '../../../src/supervisor/config/parse.ts';
@@ -222,7 +222,7 @@ processes:
     ]);
   });
 
-  it('never throws', () => {
+  it('never throws', async () => {
     const piece = fc.constantFrom(
       'processes',
       'web',
@@ -245,7 +245,7 @@ processes:
       'replicas',
       '<<',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 20 }), (pieces) => {
         for (const { line, column } of parseConfig('f', pieces.join(''), known).problems) {
           expect(Math.min(line, column)).toBeGreaterThanOrEqual(1);

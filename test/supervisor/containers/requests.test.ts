@@ -1,7 +1,6 @@
 /** Which requests of clients wait for others. */
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { deferred } from '../../../src/base/deferred.ts';
 import { ok } from '../../../src/base/result.ts';
 import { ComposeTurns } from '../../../src/supervisor/containers/compose-turns.ts';
 import { parseContainer } from '../../../src/supervisor/containers/container.ts';
@@ -23,7 +22,7 @@ it('holds only the requests about a container while that container starts', asyn
     override inspect = async (Id: string) => ok(parseContainer({ Id, State: { Status: 'created' } }));
   }
   const owned = new OwnedContainers(new Engine('/nonexistent'), 'true', () => {});
-  const started = deferred();
+  const started = Promise.withResolvers<void>();
   onTestFinished(() => owned.end());
   await owned.onRequest(exchange('POST /containers/a/attach'));
   await owned.onRequest(

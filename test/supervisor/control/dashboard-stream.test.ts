@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { DashboardStream } from '../../../src/supervisor/control/dashboard-stream.ts';
 import { parseDashboardInput } from '../../../src/supervisor/control/protocol.ts';
@@ -27,9 +27,9 @@ function openStream() {
   return { stream, deltas, publish, unsubscribe, unwatch };
 }
 
-it('gives the client the same observation, however its lists change and whatever it has missed', () => {
+it('gives the client the same observation, however its lists change and whatever it has missed', async () => {
   const changes = fc.array(fc.tuple(fc.subarray(events), fc.boolean()));
-  fc.assert(
+  await fc.assert(
     fc.property(changes, fc.subarray(events), (earlier, last) => {
       const { deltas, publish } = openStream();
       for (const [list, isFull] of earlier) publish(list, isFull);

@@ -1,6 +1,6 @@
 /** Compose's rules. test/interop/compose-env.test.ts compares many more files with the real Compose. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { formatProblem } from '../../../src/base/files/problem.ts';
 import { effective, effectiveTemplates, mergeEnvFiles } from '../../../src/supervisor/env-file/merge.ts';
@@ -98,7 +98,7 @@ it.each([
   expect(cpuMsOf(() => parseEnvFile('.env', text, 'compose'))).toBeLessThan(2_000);
 });
 
-it('never throws', () => {
+it('never throws', async () => {
   const piece = fc.oneof(fc.constantFrom('A=', '${PORT:-', '${A', ...'="\'\\\n#${}\0 :+?'), fc.string());
-  fc.assert(fc.property(fc.array(piece), (pieces) => void read(pieces.join(''))));
+  await fc.assert(fc.property(fc.array(piece), (pieces) => void read(pieces.join(''))));
 });

@@ -101,7 +101,7 @@ function splitEnv(all: readonly string[], plain: readonly (readonly [string, str
 /** Splits a line into words, as all of these formats do: spaces separate them, and parts may be in double quotes. */
 function words(line: string, afterBackslash: (body: string, next: string) => string): string[] {
   const found: string[] = [];
-  for (let at = 0; at < line.length; ) {
+  for (let at = 0; at < line.length;) {
     if (line[at] === ' ') {
       at++;
       continue;

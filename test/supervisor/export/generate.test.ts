@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Application, applicationName, type Unit } from '../../../src/supervisor/export/application.ts';
 import { type ExportFormat, exportFormats, generate, leftOut } from '../../../src/supervisor/export/generate.ts';
@@ -61,7 +61,7 @@ describe.each(exportFormats)('export to %s', (format) => {
     await expect(`${names}\n`).toMatchFileSnapshot(`${goldens}/${format}/names.txt`);
   });
 
-  it('says any command, variable and folder so that the format reads it back as it was', () => {
+  it('says any command, variable and folder so that the format reads it back as it was', async () => {
     const special = fc.constantFrom(
       ...`"'\\$%;#\`&<>{}()=: \tnü`,
       '%%',
@@ -76,7 +76,7 @@ describe.each(exportFormats)('export to %s', (format) => {
     const text = fc
       .array(fc.oneof(special, fc.constantFrom('a', 'b', '1')), { maxLength: 12 })
       .map((all) => all.join(''));
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, text, (command, value, other) => {
         const env = { A: value, _b2: other, PORT: '5000' };
         const decoded = firstOf(format, application([unit({ command, env })]));

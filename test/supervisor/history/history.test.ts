@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { agesOf, defaultHistoryLimits, historyFile, historyNames } from '../../../src/supervisor/history/files.ts';
 import { decodeRecords, type HistoryRecord, headerText } from '../../../src/supervisor/history/format.ts';
@@ -138,8 +138,8 @@ describe('history records', () => {
     block: fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from([...bytes, 10])),
   });
 
-  it('come back as they were written, whatever bytes they hold', () => {
-    fc.assert(
+  it('come back as they were written, whatever bytes they hold', async () => {
+    await fc.assert(
       fc.property(fc.array(record), (written) => {
         const bytes = Buffer.concat(written.map(encode));
         const { records, taken } = decodeRecords(bytes);
@@ -149,8 +149,8 @@ describe('history records', () => {
     );
   });
 
-  it('are read up to the last whole one', () => {
-    fc.assert(
+  it('are read up to the last whole one', async () => {
+    await fc.assert(
       fc.property(fc.array(record, { minLength: 1 }), fc.nat(), (written, cut) => {
         const bytes = Buffer.concat(written.map(encode));
         const part = bytes.subarray(0, cut % bytes.length);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Claims } from '../../../src/supervisor/observe/claims.ts';
 import { eventText } from '../../../src/supervisor/observe/event-text.ts';
@@ -119,9 +119,9 @@ describe('who leads a declared cluster', () => {
   });
 });
 
-it('never finds two leaders if the lead has only moved, however late the answers are', () => {
+it('never finds two leaders if the lead has only moved, however late the answers are', async () => {
   const questions = fc.array(fc.tuple(fc.nat(50), fc.nat(50), fc.nat(50)), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(400), questions, questions, (movedMs, ofA, ofB) => {
       const samples = [ofA, ofB].flatMap((own, index) => {
         let nowMs = 0;

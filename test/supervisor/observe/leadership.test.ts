@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { eventText } from '../../../src/supervisor/observe/event-text.ts';
 import {
@@ -391,42 +391,46 @@ const history: fc.Arbitrary<History> = fc
   });
 
 describe('leadership, of any history delivered in any order', () => {
-  it('never goes back, names the right leaders, and pairs losses with leaders', () => {
-    fc.assert(
-      fc.property(history, fc.infiniteStream(fc.nat()), ({ leaders, streams }, choices) => {
-        const queues = streams.map((stream) => [...stream]);
-        const inputs = members.map(
-          (process): LeadershipInput => ({ type: 'identity', process, cluster, member: ids[process] ?? '' }),
-        );
-        for (const choice of choices) {
-          const left = queues.filter((queue) => queue.length > 0);
-          const next = left[choice % left.length]?.shift();
-          if (next === undefined) break;
-          inputs.push(next);
-        }
-        let term = 0;
-        let leading: string | null = null;
-        let last: string | null = null;
-        for (const event of run(inputs).events) {
-          if (event.type === 'election') continue;
-          if (event.type === 'leader-lost') {
-            expect([event.from, event.term]).toEqual([leading, term]);
-            leading = null;
-            continue;
+  it('never goes back, names the right leaders, and pairs losses with leaders', async () => {
+    await fc.assert(
+      fc.property(
+        history,
+        fc.iterator(fc.nat(), { minLength: Number.POSITIVE_INFINITY }),
+        ({ leaders, streams }, choices) => {
+          const queues = streams.map((stream) => [...stream]);
+          const inputs = members.map(
+            (process): LeadershipInput => ({ type: 'identity', process, cluster, member: ids[process] ?? '' }),
+          );
+          for (const choice of choices) {
+            const left = queues.filter((queue) => queue.length > 0);
+            const next = left[choice % left.length]?.shift();
+            if (next === undefined) break;
+            inputs.push(next);
           }
-          expect(event.to).toBe(leaders.get(event.term ?? 0));
-          expect(event.from).toBe(last);
-          if (event.term === term) expect([leading, event.to]).toEqual([null, last]);
-          else expect(event.term).toBeGreaterThan(term);
-          term = event.term ?? 0;
-          leading = event.to;
-          last = event.to;
-        }
-        const claimed = inputs.flatMap((input) =>
-          input.type === 'claim' && input.claim.leader !== '0' ? [input.claim.term] : [],
-        );
-        expect(term).toBe(Math.max(0, ...claimed));
-      }),
+          let term = 0;
+          let leading: string | null = null;
+          let last: string | null = null;
+          for (const event of run(inputs).events) {
+            if (event.type === 'election') continue;
+            if (event.type === 'leader-lost') {
+              expect([event.from, event.term]).toEqual([leading, term]);
+              leading = null;
+              continue;
+            }
+            expect(event.to).toBe(leaders.get(event.term ?? 0));
+            expect(event.from).toBe(last);
+            if (event.term === term) expect([leading, event.to]).toEqual([null, last]);
+            else expect(event.term).toBeGreaterThan(term);
+            term = event.term ?? 0;
+            leading = event.to;
+            last = event.to;
+          }
+          const claimed = inputs.flatMap((input) =>
+            input.type === 'claim' && input.claim.leader !== '0' ? [input.claim.term] : [],
+          );
+          expect(term).toBe(Math.max(0, ...claimed));
+        },
+      ),
       { numRuns: sweep(500) },
     );
   });

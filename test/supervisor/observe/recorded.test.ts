@@ -1,7 +1,7 @@
 /** Turns the logs of real etcds into events. The etcds were killed, paused, cut off, and told to hand over leadership. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { err } from '../../../src/base/result.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
@@ -109,10 +109,10 @@ describe.each(recordings)('the recorded log of $file', ({ file, leaders, events 
     expect(told(replay(steps))).toEqual(events);
   });
 
-  it('is told without going back, however late the lines of a member come', () => {
+  it('is told without going back, however late the lines of a member come', async () => {
     const names = [...new Set(steps.map((step) => step.name))];
-    fc.assert(
-      fc.property(fc.infiniteStream(fc.nat()), (choices) => {
+    await fc.assert(
+      fc.property(fc.iterator(fc.nat(), { minLength: Number.POSITIVE_INFINITY }), (choices) => {
         const queues = names.map((name) => steps.filter((step) => step.name === name));
         // The first two lines of each member come first, because they tell its name. Without the names, events could show only ids.
         const mixed = queues.flatMap((queue) => queue.splice(0, 2));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseZapLine } from '../../../src/supervisor/observe/zap.ts';
 
@@ -39,7 +39,7 @@ describe('parseZapLine', () => {
     }
   });
 
-  it('never throws', () => {
-    fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (line) => void parseZapLine(line)));
+  it('never throws', async () => {
+    await fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (line) => void parseZapLine(line)));
   });
 });

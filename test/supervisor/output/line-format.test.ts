@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   containedText,
@@ -35,8 +35,8 @@ describe('lines', () => {
   it('get the prefix as it is, also with a dollar in a name', () => {
     expect(prefixLines(Buffer.from('1\n2\n'), '$& $$ | ')).toBe('$& $$ | 1\n$& $$ | 2\n');
   });
-  it('get their prefix, and keep every byte', () => {
-    fc.assert(
+  it('get their prefix, and keep every byte', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array()), (parts) => {
         const lines = parts.map((part) => Buffer.from(part.map((byte) => (byte === 10 ? 11 : byte))));
         const block = Buffer.concat(lines.flatMap((line) => [line, Buffer.of(10)]));
@@ -100,12 +100,12 @@ describe('on a terminal, a line', () => {
     expect(containedText(line).replace(/ +$/, '')).toBe(shown);
   });
 
-  it('brings nothing but text, tabs, colours and its own returns there, whatever it holds', () => {
+  it('brings nothing but text, tabs, colours and its own returns there, whatever it holds', async () => {
     const controls = ['\x1b', '\x07', '\r', '\x9b', '\x9c', '\x9d', '\x18', '\x7f', '\0', '\t'];
     const unit = fc.constantFrom(...controls, ...'[]PX^_\\m1;J?h (0aü漢\u2028');
     // biome-ignore lint/suspicious/noControlCharactersInRegex: finding them is the point.
     const allowed = /\x1b\[[\d;:]*m|\r\x1b\[K\| |[^\0-\x08\x0a-\x1f\x7f-\x9f]/gu;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, maxLength: 20 }), (line) => {
         expect(contained(line).replace(allowed, '')).toBe('\n');
         expect(containedText(line).replace(allowed, '')).toBe('');

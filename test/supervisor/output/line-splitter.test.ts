@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LineSplitter, lineBytesMax } from '../../../src/supervisor/output/line-splitter.ts';
 
@@ -8,9 +8,9 @@ function split(chunks: readonly Buffer[], splitter = new LineSplitter()): Buffer
 }
 
 describe('the line splitter', () => {
-  it('gives the same bytes over any chunking, cut only after newlines', () => {
+  it('gives the same bytes over any chunking, cut only after newlines', async () => {
     const byte = fc.oneof({ weight: 1, arbitrary: fc.constant(10) }, { weight: 4, arbitrary: fc.nat(255) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(byte, { maxLength: 20 }), { maxLength: 20 }), (parts) => {
         const chunks = parts.map((part) => Buffer.from(part));
         const whole = Buffer.concat(chunks);
@@ -22,9 +22,9 @@ describe('the line splitter', () => {
     );
   });
 
-  it('gives the same from one piece of memory that each chunk is read into, with room in front or not', () => {
+  it('gives the same from one piece of memory that each chunk is read into, with room in front or not', async () => {
     const part = fc.array(fc.oneof({ weight: 1, arbitrary: fc.constant(10) }, fc.nat(255)), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part, { maxLength: 20 }), fc.nat(30), (parts, headroom) => {
         const memory = Buffer.alloc(headroom + 20);
         const splitter = new LineSplitter(lineBytesMax, headroom);

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Output, type Send } from '../../../src/supervisor/output/output.ts';
 import { Spill } from '../../../src/supervisor/output/spill.ts';
@@ -76,7 +76,7 @@ describe('the output', () => {
       bytes: fc.integer({ min: 1, max: 2 * mebibyte }).map((length) => Buffer.alloc(length, length % 256)),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(piece, { maxLength: 20 }), fc.boolean(), async (pieces, asleep) => {
+      fc.property(fc.array(piece, { maxLength: 20 }), fc.boolean(), async (pieces, asleep) => {
         const reader = new Reader();
         reader.open = !asleep;
         const output = new Output(reader.send, new Spill(folder, 4 * mebibyte));
@@ -116,12 +116,12 @@ describe('the output', () => {
 });
 
 describe('a spill', () => {
-  it('gives back what it got, in order, whatever the sizes', () => {
+  it('gives back what it got, in order, whatever the sizes', async () => {
     const act = fc.oneof(
       fc.uint8Array({ maxLength: 50 }).map((bytes) => ({ type: 'append' as const, bytes })),
       fc.nat(60).map((count) => ({ type: 'take' as const, count })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(act, { maxLength: 30 }), (acts) => {
         const spill = new Spill(folder);
         let model = Buffer.alloc(0);

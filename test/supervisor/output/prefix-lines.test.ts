@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { prefixLines } from '../../../src/supervisor/output/line-format.ts';
 import { Output } from '../../../src/supervisor/output/output.ts';
@@ -20,12 +20,12 @@ function expected(lines: Buffer, prefix: string): Buffer {
 afterEach(() => vi.unstubAllGlobals());
 
 describe('lines with prefixes', () => {
-  it('are the bytes that replacing each newline would give, whatever the lines', () => {
+  it('are the bytes that replacing each newline would give, whatever the lines', async () => {
     const lines = fc
       .array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 60 })
       .map((all) => Buffer.concat(all.flatMap((one) => [Buffer.from(one), Buffer.of(10)])));
     const prefix = fc.string({ maxLength: 40 }).map((text) => Buffer.from(text).toString('latin1'));
-    fc.assert(
+    await fc.assert(
       fc.property(lines, prefix, (all, text) => {
         expect(prefixed(all, text)).toEqual(expected(all, text));
       }),

@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { directCommand, plainWords } from '../../../src/supervisor/process/direct-command.ts';
 import { sweep } from '../../support/sweep.ts';
@@ -19,10 +19,10 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('a command of plain words', () => {
-  it('is run as the shell would run it', () => {
+  it('is run as the shell would run it', async () => {
     const character = fc.constantFrom(...'aZ09_%+:,./@=- \t$*~\'"\\;&|<>(){}[]#!?`^\n');
     const word = fc.array(character, { minLength: 1, maxLength: 6 }).map((all) => all.join(''));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(word, { maxLength: 4 }),
         fc.boolean(),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Effect,
@@ -266,7 +266,7 @@ class World {
 }
 
 describe('the process machine', () => {
-  it('never lets anything live without an owner, and ends all of it after a stop', () => {
+  it('never lets anything live without an owner, and ends all of it after a stop', async () => {
     const command = fc.oneof(
       fc
         .constantFrom<Input>(
@@ -287,16 +287,20 @@ describe('the process machine', () => {
         world.leader = false; // the leader ends by itself, or because of the last signal
       }),
     );
-    fc.assert(
-      fc.property(fc.array(command, { maxLength: 60 }), fc.infiniteStream(fc.nat(5)), (commands, choices) => {
-        const world = new World();
-        for (const act of commands) act(world);
-        world.feed({ type: 'stop', signal: 'SIGTERM' });
-        let turns = 0;
-        while (world.advance(Number(choices.next().value))) expect(++turns).toBeLessThan(1000);
-        expect(world.alive).toBe(false);
-        expect(world.state).toMatchObject(idle);
-      }),
+    await fc.assert(
+      fc.property(
+        fc.array(command, { maxLength: 60 }),
+        fc.iterator(fc.nat(5), { minLength: Number.POSITIVE_INFINITY }),
+        (commands, choices) => {
+          const world = new World();
+          for (const act of commands) act(world);
+          world.feed({ type: 'stop', signal: 'SIGTERM' });
+          let turns = 0;
+          while (world.advance(Number(choices.next().value))) expect(++turns).toBeLessThan(1000);
+          expect(world.alive).toBe(false);
+          expect(world.state).toMatchObject(idle);
+        },
+      ),
       { numRuns: 500 },
     );
   });

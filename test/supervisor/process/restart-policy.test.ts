@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decideRestart,
@@ -49,8 +49,8 @@ describe('a restart policy', () => {
     expect(delays).toEqual([100, 200, 400, 800, 1600, 3200, 6400, 12_800, 25_600, 30_000]);
   });
 
-  it('never waits longer than its maximum, and never shorter than the time before within a window', () => {
-    fc.assert(
+  it('never waits longer than its maximum, and never shorter than the time before within a window', async () => {
+    await fc.assert(
       fc.property(policies, fc.array(fc.nat(100_000), { maxLength: 40 }), (policy, gaps) => {
         let recent: readonly number[] = [];
         let nowMs = 0;
@@ -68,8 +68,8 @@ describe('a restart policy', () => {
     );
   });
 
-  it('restarts at most maxRestarts times in any window', () => {
-    fc.assert(
+  it('restarts at most maxRestarts times in any window', async () => {
+    await fc.assert(
       fc.property(policies, fc.array(fc.nat(50_000), { maxLength: 60 }), (policy, gaps) => {
         const restarts: number[] = [];
         let recent: readonly number[] = [];

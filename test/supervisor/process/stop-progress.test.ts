@@ -1,5 +1,5 @@
 /** Runs drawn stops on virtual time, with the timer of the grace period as process.ts keeps it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Signal } from '../../../src/supervisor/process/machine.ts';
 import { type Fallback, fallbackGraceMs } from '../../../src/supervisor/process/servers.ts';
@@ -91,8 +91,8 @@ const drawnPrograms = fc
     }),
   );
 
-it('any stop ends, and no process is killed before it has had its signals and their time', () => {
-  fc.assert(
+it('any stop ends, and no process is killed before it has had its signals and their time', async () => {
+  await fc.assert(
     fc.property(drawnPrograms, (programs) => {
       const { state, sent, nowMs, running } = stop(programs);
       expect(running.some(({ isAwaited }) => isAwaited)).toBe(state === 'stuck');

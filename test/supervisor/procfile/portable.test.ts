@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { effective, mergeEnvFiles } from '../../../src/supervisor/env-file/merge.ts';
 import { parseEnvFile } from '../../../src/supervisor/env-file/parse.ts';
@@ -191,7 +191,7 @@ describe('the comparison', () => {
     'b "(" ")"',
   ])('a: %s is the same for all', (command) => expect(compare(`a: ${command}\n`).differences).toEqual([]));
 
-  it('never throws, keeps to the file, and calls portable only what all tools read as we do', () => {
+  it('never throws, keeps to the file, and calls portable only what all tools read as we do', async () => {
     const piece = fc.constantFrom(
       '\r',
       ':',
@@ -214,7 +214,7 @@ describe('the comparison', () => {
       '(',
       '\ufeff',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 40 }), (pieces) => {
         const text = pieces.join('');
         const { readings, differences } = compare(text, { A: "x'" });

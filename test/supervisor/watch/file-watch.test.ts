@@ -4,7 +4,6 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, it, type MockInstance, onTestFinished, vi } from 'vitest';
-import { deferred } from '../../../src/base/deferred.ts';
 import { FileTree, type TreeOptions } from '../../../src/supervisor/watch/file-tree.ts';
 import { watchFiles } from '../../../src/supervisor/watch/file-watch.ts';
 import { WatchedPaths } from '../../../src/supervisor/watch/watched-paths.ts';
@@ -41,7 +40,7 @@ async function mirror(
   ignore: readonly string[] = [],
 ) {
   const changed = new Set<string>();
-  const scanned = deferred();
+  const scanned = Promise.withResolvers<void>();
   const paths = new WatchedPaths({ folder: project, paths: patterns, ignore, debounceMs: 0 });
   const tree = new FileTree(folder, {
     paths,

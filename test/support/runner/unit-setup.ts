@@ -1,5 +1,5 @@
 /** Runs before each unit test file. What it imports runs once in each worker. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { sweep } from '../sweep.ts';
 import './buffer-equality.ts';
 

@@ -3,7 +3,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { groupBy } from '../../../src/base/group-by.ts';
 import { baselineOf, withVital } from '../../../src/chaos/atomic/baseline.ts';
 import { compare } from '../../../src/chaos/atomic/compare.ts';
 import { comparisonOf, questionOf } from '../../../src/chaos/atomic/words.ts';
@@ -69,7 +68,7 @@ function scoreOf(
     difference?.question === null ? { run, code: difference.code, writes: comparisonOf(difference, baseline) } : [],
   );
   const findings = [
-    ...groupBy(violations, ({ writes, code }) => causeKey(writes, code === 'done-twice')).values(),
+    ...Map.groupBy(violations, ({ writes, code }) => causeKey(writes, code === 'done-twice')).values(),
   ].flatMap(([first]) => first ?? []);
   const findingsWith = (damage: boolean): readonly string[] =>
     findings.flatMap(({ run, writes }) =>

@@ -2,7 +2,6 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { groupBy } from '../../../src/base/group-by.ts';
 import type { ExecutionRecord } from '../../../src/chaos/atomic/journal.ts';
 import type { ComparedExecution } from '../../../src/chaos/atomic/model.ts';
 import { matchedRows } from '../../../src/chaos/atomic/writes.ts';
@@ -47,7 +46,7 @@ export function rawDifferences(
   run: ExecutionRecord,
 ): readonly string[] {
   const all = [...faultless, run].flatMap(({ writes }) => writes);
-  return [...groupBy(all, ({ kind }) => kind).keys()].flatMap((kind) => {
+  return [...Map.groupBy(all, ({ kind }) => kind).keys()].flatMap((kind) => {
     const countIn = ({ writes }: ExecutionRecord): number => matchedRows(writes, kind);
     const usual = [...new Set(faultless.map(countIn))];
     return usual.includes(countIn(run)) ? [] : `${kind.trim()}: ${countIn(run)} instead of ${usual.join(' or ')}`;

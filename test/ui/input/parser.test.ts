@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InputParser, type ParsedEvent } from '../../../src/ui/input/parser.ts';
 import { typedText } from '../../../src/ui/input/typed-text.ts';
@@ -115,7 +115,7 @@ describe('paste', () => {
   });
 });
 
-it('gives the same events however the bytes are cut into chunks', () => {
+it('gives the same events however the bytes are cut into chunks', async () => {
   const piece = fc.constantFrom(
     'a',
     'é',
@@ -129,10 +129,10 @@ it('gives the same events however the bytes are cut into chunks', () => {
     '\r',
     '\x03',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(piece, { maxLength: 20 }),
-      fc.infiniteStream(fc.integer({ min: 1, max: 5 })),
+      fc.iterator(fc.integer({ min: 1, max: 5 }), { minLength: Number.POSITIVE_INFINITY }),
       (pieces, sizes) => {
         const text = pieces.join('');
         const whole = new InputParser().feed(text);

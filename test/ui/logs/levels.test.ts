@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Level } from '../../../src/ui/logs/level.ts';
 import { LevelReader } from '../../../src/ui/logs/level-reader.ts';
@@ -161,12 +161,12 @@ it('an indented line continues nothing after a pause', () => {
   expect(levelsOf(['ERROR: failed', '  ready in 3 s'], 5_000)).toEqual(['error', 'none']);
 });
 
-it('a level never depends on the bytes around the line', () => {
+it('a level never depends on the bytes around the line', async () => {
   const line = fc.string({
     unit: fc.constantFrom('{"level":', '"', 'warn', '50', ',', '}', 'ERROR', ' ', ':'),
     maxLength: 6,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line), (lines) => void expect(levelsOf(lines, 0, '",')).toEqual(levelsOf(lines, 0, ''))),
   );
 });

@@ -1,6 +1,6 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { historyFile } from '../../../src/supervisor/history/files.ts';
 import { LineScan } from '../../../src/ui/logs/line-scan.ts';
@@ -56,8 +56,8 @@ const patterns = [
 ];
 
 describe('a scan', () => {
-  it('finds what a plain test of every line finds, however the history grows', () => {
-    fc.assert(
+  it('finds what a plain test of every line finds, however the history grows', async () => {
+    await fc.assert(
       fc.property(
         fc.array(lines, { minLength: 1, maxLength: 6 }),
         fc.constantFrom(...patterns),

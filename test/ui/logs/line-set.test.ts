@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AllLines, LineSet } from '../../../src/ui/logs/line-set.ts';
 
@@ -8,8 +8,8 @@ const runs = fc.array(fc.record({ isMember: fc.boolean(), length: fc.oneof(fc.na
 });
 
 describe('a set of lines', () => {
-  it('answers as a list of booleans would', () => {
-    fc.assert(
+  it('answers as a list of booleans would', async () => {
+    await fc.assert(
       fc.property(
         runs,
         fc.nat(5000),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { displayWidth } from '../../../src/base/display-width.ts';
 import { timeOfDay } from '../../../src/base/time-of-day.ts';
@@ -37,7 +37,7 @@ describe('the text of a line', () => {
     expect(shownText('10 %\r20 %\r')).toBe('20 %');
   });
 
-  it('has no control characters, whatever the line has', () => {
+  it('has no control characters, whatever the line has', async () => {
     const nasty = fc.string({
       unit: fc.constantFrom(
         'a',
@@ -59,7 +59,7 @@ describe('the text of a line', () => {
         '\\',
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           nasty,
@@ -96,8 +96,8 @@ describe('a line in rows', () => {
     maxLength: 60,
   });
 
-  it('loses nothing when it is wrapped, and no row is too wide', () => {
-    fc.assert(
+  it('loses nothing when it is wrapped, and no row is too wide', async () => {
+    await fc.assert(
       fc.property(text, fc.integer({ min: 2, max: 20 }), fc.integer({ min: 2, max: 20 }), (given, first, others) => {
         const line = styledLine(lineSpans(given, false));
         const rows = wrapped(line, first, others);
@@ -109,8 +109,8 @@ describe('a line in rows', () => {
     );
   });
 
-  it('fits its columns however it is cut and moved', () => {
-    fc.assert(
+  it('fits its columns however it is cut and moved', async () => {
+    await fc.assert(
       fc.property(text, fc.integer({ min: 1, max: 130 }), fc.nat(70), fc.boolean(), (given, width, offset, wrap) => {
         const nameWidth = nameColumns(['etcd1', '数据库'], width);
         const options = { width, wrap, raw: false, offset: wrap ? 0 : offset, nameWidth, members: new Map() };

@@ -1,5 +1,5 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { historyFile } from '../../../src/supervisor/history/files.ts';
 import { HistoryWriter } from '../../../src/supervisor/history/history.ts';
@@ -149,8 +149,8 @@ function before(a: Line, b: Line): number {
 }
 
 describe('the view of the log', () => {
-  it('shows what a list would, through any moves while lines come', () => {
-    fc.assert(
+  it('shows what a list would, through any moves while lines come', async () => {
+    await fc.assert(
       fc.property(fc.array(move, { maxLength: 40 }), fc.integer({ min: 1, max: 9 }), (moves, height) => {
         withFolder((folder) => {
           const view = new LogView();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LineSet } from '../../../src/ui/logs/line-set.ts';
 import { type Lane, MergedLines, type Place } from '../../../src/ui/logs/merged-lines.ts';
@@ -52,8 +52,8 @@ function naive(given: readonly Given[]): Place[] {
 }
 
 describe('the merged lines of processes', () => {
-  it('are those of a plain sort, in both directions', () => {
-    fc.assert(
+  it('are those of a plain sort, in both directions', async () => {
+    await fc.assert(
       fc.property(fc.array(process, { maxLength: 5 }), (processes) => {
         const given = processes.map(laneOf);
         const merged = new MergedLines(given.map(({ lane }) => lane));
@@ -69,8 +69,8 @@ describe('the merged lines of processes', () => {
     );
   });
 
-  it('can be entered at any line and any time, and gone through in any way from there', () => {
-    fc.assert(
+  it('can be entered at any line and any time, and gone through in any way from there', async () => {
+    await fc.assert(
       fc.property(
         fc.array(process, { minLength: 1, maxLength: 4 }),
         fc.nat(),

@@ -1,7 +1,7 @@
 import { appendFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { historyFile, olderFile } from '../../../src/supervisor/history/files.ts';
 import { headerBytesMax } from '../../../src/supervisor/history/format.ts';
@@ -86,8 +86,8 @@ function rotate(file: string, keep: number): void {
 }
 
 describe('the history of a process', () => {
-  it('has the lines that a plain reading finds, however it grows and is rotated', () => {
-    fc.assert(
+  it('has the lines that a plain reading finds, however it grows and is rotated', async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 30 }),
         fc.integer({ min: 2 * headerBytesMax, max: 1000 }),

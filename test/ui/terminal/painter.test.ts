@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { overlayRow, plainText, sliceRow, visibleWidth } from '../../../src/ui/terminal/ansi.ts';
 import { Painter } from '../../../src/ui/terminal/painter.ts';
@@ -29,9 +29,9 @@ describe('rows', () => {
     expect(visibleWidth(sliceRow('👩‍🚀\x1b[31mाa', 0, 4))).toBe(4);
   });
 
-  it('are cut so that the parts make the whole', () => {
+  it('are cut so that the parts make the whole', async () => {
     const character = fc.constantFrom('a', '漢', '✅', '👩‍🚀', 'क', 'ा', '\u200b', '\x1b[31m', '\x1b[0m', '★', ' ');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(character, { maxLength: 30 }), fc.nat(40), (pieces, at) => {
         const row = pieces.join('');
         const width = visibleWidth(row);

@@ -1,5 +1,5 @@
 /** Whoever translates the tour hears from these tests what is missing or too long. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { languageOf, languages } from '../../../src/ui/tour/languages.ts';
 import { lessons } from '../../../src/ui/tour/lessons.ts';
@@ -116,12 +116,12 @@ describe('lines', () => {
     expect(wrapped('按 m，再按 1。', 6)).toEqual(['按 m，', '再按', '1。']);
   });
 
-  it('are never too wide, keep their styles, and lose nothing but blanks', () => {
+  it('are never too wide, keep their styles, and lose nothing but blanks', async () => {
     const character = fc.constantFrom(...'ab cd 写入，。（）★e👍🏽');
     const spans = fc.array(
       fc.record({ text: fc.string({ unit: character, maxLength: 12 }), style: fc.constantFrom('text', 'accent') }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(spans, fc.integer({ min: 40, max: 60 }), (line, width) => {
         const lines = wrapLine(line as Line, width);
         for (const one of lines) expect(lineWidth(one)).toBeLessThanOrEqual(width);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Layout, layoutOf, type SectionName, sectionAt, viewNames } from '../../../src/ui/view-model/layout.ts';
 
@@ -59,10 +59,10 @@ describe('the layout', () => {
     expect(layout.sections).toEqual([{ name: 'timeline', rect: { row: 1, column: 0, width: 80, height: 21 } }]);
   });
 
-  it('covers every row once, at any size, for any number of processes, with and without a tour', () => {
+  it('covers every row once, at any size, for any number of processes, with and without a tour', async () => {
     const size = fc.record({ width: fc.integer({ min: 1, max: 300 }), height: fc.integer({ min: 1, max: 100 }) });
     const contents = fc.record({ processes: fc.nat(200), members: fc.nat(9) });
-    fc.assert(
+    await fc.assert(
       fc.property(
         size,
         fc.constantFrom(...viewNames),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { logTerms } from '../../../src/server/admin/log-terms.ts';
 import type { Member, MemberFacts } from '../../../src/supervisor/observe/model.ts';
@@ -16,8 +16,8 @@ function rows(width: number, ...reports: readonly Partial<MemberFacts>[]): reado
   return raftLogLines(members, { width, height: 9 }).map((line) => line.map(({ text }) => text).join(''));
 }
 
-it('reports the term of each entry that is in memory, and of no other', () => {
-  fc.assert(
+it('reports the term of each entry that is in memory, and of no other', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 9 })), fc.integer({ min: 1, max: 5 }), (drawn, firstIndex) => {
       const terms = drawn.toSorted();
       const log = logOf(terms.join(''), firstIndex);

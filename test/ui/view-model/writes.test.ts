@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { slowWriteMs, type WriteFacts } from '../../../src/chaos/load/write-facts.ts';
 import type { Line } from '../../../src/ui/view-model/line.ts';
@@ -54,8 +54,8 @@ describe('the load on the timeline', () => {
     expect(rows(election, 1)).toHaveLength(1);
   });
 
-  it('never draws a write into a column of another time', () => {
-    fc.assert(
+  it('never draws a write into a column of another time', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 54_000 }), (atMs) => {
         const [write] = written(atMs, atMs + 1);
         const [, , , row = ''] = rows(write === undefined ? [] : [write]);

@@ -1,7 +1,6 @@
 /** Runs the checkers of a workload on each key of its history. */
 
 import { counted } from '../../../base/english.ts';
-import { groupBy } from '../../../base/group-by.ts';
 import type { Verdict } from '../verdict.ts';
 import { type CheckLimits, type Finding, findingsOf, type Verdicts } from '../verdict.ts';
 import { checkWriteGap } from '../write-gap.ts';
@@ -58,7 +57,7 @@ export function weakerConsistency(history: WorkloadHistory, isUnfinished = false
 
 /** Gives each check its worst verdict on any key. */
 function checkKeys(history: WorkloadHistory, isUnfinished = false): Verdicts {
-  const keys = groupBy(history.operations, ({ key }) => key);
+  const keys = Map.groupBy(history.operations, ({ key }) => key);
   const nodes = new Set(history.operations.map(({ node }) => node));
   nodes.delete('');
   // A queue is not drained through followers that reject every request. The recovery phase has tried those.

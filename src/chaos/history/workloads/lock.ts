@@ -1,6 +1,5 @@
 /** Checks a lock: it has one holder at a time, and each holder gets a higher fencing token than those before it. */
 
-import { groupBy } from '../../../base/group-by.ts';
 import type { Verdict } from '../verdict.ts';
 import { failed, keyText, undecided } from './describe.ts';
 import { hasChanged, type KeyHistory, type Objections, type Operation } from './history.ts';
@@ -71,7 +70,7 @@ function twoHolders(key: string, holdings: readonly Holding[]): Verdict | null {
 
 function wrongToken(key: string, holdings: readonly Holding[]): Verdict | null {
   const tokenOf = ({ acquire }: Holding) => BigInt(String(acquire.answer));
-  for (const [token, [first, second]] of groupBy(holdings, tokenOf))
+  for (const [token, [first, second]] of Map.groupBy(holdings, tokenOf))
     if (second !== undefined)
       return failed('lock-fencing', `two holders of ${keyText(key)} got token ${token}`, [
         first?.acquire,

@@ -4,7 +4,6 @@
  */
 
 import { counted } from '../../../base/english.ts';
-import { groupBy } from '../../../base/group-by.ts';
 import { shown } from '../fields.ts';
 import type { Verdict } from '../verdict.ts';
 import { andMore, failed, keyText, undecided } from './describe.ts';
@@ -46,7 +45,7 @@ export function checkQueue(history: KeyHistory): Objections {
     ...history,
     enqueues,
     deliveries,
-    deliveriesOf: groupBy(deliveries, (delivery) => delivery.answer),
+    deliveriesOf: Map.groupBy(deliveries, (delivery) => delivery.answer),
     unanswered,
   };
   const order = allow.includes('reordered') ? null : orderOf(queue);

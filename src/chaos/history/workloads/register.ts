@@ -1,6 +1,5 @@
 /** Checks a register with compare-and-set. */
 
-import { groupBy } from '../../../base/group-by.ts';
 import { contradictionIn } from '../contradiction.ts';
 import { shown } from '../fields.ts';
 import { anything, never, type OperationOnKey, usefulOf } from '../search.ts';
@@ -24,7 +23,7 @@ type Writers = ReadonlyMap<unknown, readonly Operation[]>;
 
 export function checkRegister(history: KeyHistory): Objections {
   const { consistency, allow, operations, finals } = history;
-  const writers = groupBy(operations.filter(mayHaveChanged), ({ value }) => value);
+  const writers = Map.groupBy(operations.filter(mayHaveChanged), ({ value }) => value);
   const invented = withInitialHint(inventedValue(history, writers), history);
   const losses = finals.map((read) => lostWrite(history, writers, read));
   if (consistency === 'linearizable') {

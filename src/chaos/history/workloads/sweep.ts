@@ -13,7 +13,7 @@ export class Sweep<T> {
 
   /** Passes on the items before this time that it has not passed on yet. What happened at the same time may have overlapped. */
   before(ms: number, take: (item: T) => void): void {
-    for (let item = this.#items[this.#next]; item !== undefined && this.#timeOf(item) < ms; ) {
+    for (let item = this.#items[this.#next]; item !== undefined && this.#timeOf(item) < ms;) {
       take(item);
       item = this.#items[++this.#next];
     }

@@ -1,7 +1,6 @@
 /**
  * Sends requests to a chosen node through new clients, because the planned clients may be stuck at an absent leader.
  */
-import { deferred } from '../../../base/deferred.ts';
 import { pause } from '../../../base/pause.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
@@ -86,7 +85,7 @@ export class Visits {
     if (this.#context.plan.client.type === 'http') return;
     const stopped = AbortSignal.any([signal, this.#stopped]);
     const startAt = (node: string) => {
-      const started = deferred();
+      const started = Promise.withResolvers<void>();
       const keep = (client: Client) => this.readers.keep(client, key, stopped, started.resolve).then(() => ok(''));
       return Promise.race([started.promise, this.#visit(node, keep, stopped)]);
     };
@@ -96,7 +95,7 @@ export class Visits {
   /** Reads until the node responds. Resolves after the first attempt, and at once if the workload has no reads. */
   async read(node: string, key: string): Promise<void> {
     if (!this.#context.plan.operations.includes('read')) return;
-    const asked = deferred();
+    const asked = Promise.withResolvers<void>();
     const visit = this.#visit(node, async (client) => {
       for (; !this.#stopped.aborted; await pause(retryMs, this.#stopped)) {
         const { reply } = await client.ask({ type: 'read', key }, 'steps');

@@ -1,6 +1,5 @@
 /** Decides which faults the sweep tries at which calls, and in which order. Pure. */
 
-import { groupBy } from '../../../base/group-by.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { type CallEffect, phaseOf, type TracedCall } from '../../../faults/model/call.ts';
 import { delayMaxMs } from '../../../faults/model/words.ts';
@@ -240,9 +239,9 @@ export function faultsOf({ faults }: CallMove): readonly string[] {
 function sampled(sites: readonly CallSite[]): readonly CallSite[] {
   const sampleLoop = (group: readonly CallSite[]) => (group.length > loopMin ? spread(group, loopSamples) : group);
   const byNumber = (a: CallSite, b: CallSite) => a.number - b.number;
-  const chosen = [...groupBy(sites, ({ call }) => callName(call)).values()].flatMap((group) => {
+  const chosen = [...Map.groupBy(sites, ({ call }) => callName(call)).values()].flatMap((group) => {
     if (group.every(({ call }) => call.access === 'read')) return sampleLoop(group);
-    const bySize = [...groupBy(group, ({ call }) => call.requestBytes).values()];
+    const bySize = [...Map.groupBy(group, ({ call }) => call.requestBytes).values()];
     return spread(bySize.flatMap(sampleLoop).sort(byNumber), writeSamplesMax);
   });
   return chosen.sort(byNumber);

@@ -1,7 +1,6 @@
 /** Puts the trials and the failures of the sweep into words. Pure. */
 
 import { counted, listed } from '../../../base/english.ts';
-import { groupBy } from '../../../base/group-by.ts';
 import { textsOf } from '../../../base/qualifier.ts';
 import { abridged } from '../../../base/shortened.ts';
 import type { CallEffect } from '../../../faults/model/call.ts';
@@ -176,7 +175,7 @@ function effectClause(effect: CallEffect, caller: string): string {
 
 /** Returns a sentence such as "order makes 6 calls to db and 1 to payments". */
 function profileText(action: string, sites: readonly CallSite[]): string {
-  const counts = [...groupBy(sites, ({ call }) => call.server)].map(
+  const counts = [...Map.groupBy(sites, ({ call }) => call.server)].map(
     ([server, { length }], at) => `${at === 0 ? counted(length, 'call') : length} to ${server}`,
   );
   const commits = sites.filter(isCommit).length;

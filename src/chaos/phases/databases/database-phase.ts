@@ -1,5 +1,4 @@
 /** Tries each fault of each database once, before all other trials, and sums the trials up in a table. Pure. */
-import { groupBy } from '../../../base/group-by.ts';
 import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import type { ScenarioResult } from '../../result/result.ts';
 import { staleWindowMs } from '../../scenario/ending.ts';
@@ -105,7 +104,7 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
       const remedy = exclusion === undefined ? `; it needs an action or a probe that writes to ${fault.server}` : '';
       return `${nameOf(fault)} was not tried: ${detail}${remedy}`;
     });
-    const databases = [...groupBy(trials, ({ fault }) => fault.server)].map(([server, own]) => ({
+    const databases = [...Map.groupBy(trials, ({ fault }) => fault.server)].map(([server, own]) => ({
       server,
       cells: own.map(({ entry, fault }) => cellOf(fault, entry, this.#downMs.get(faultWords(fault)))),
     }));

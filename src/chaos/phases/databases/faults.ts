@@ -1,5 +1,4 @@
 /** Chooses the faults that a search tries on each database, and turns them into steps. Pure. */
-import { groupBy } from '../../../base/group-by.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { whyUnsupported } from '../../../faults/model/read-only-calls.ts';
 import { formatMs } from '../../../faults/model/words.ts';
@@ -49,7 +48,7 @@ export function databaseFaultsOf(
     ({ caller, server, protocol }) =>
       running.has(caller) && (protocol === undefined ? databases.has(server) : protocols.includes(protocol)),
   );
-  const faults = [...groupBy(toDatabases, ({ server }) => server)].flatMap(([name, own]) => {
+  const faults = [...Map.groupBy(toDatabases, ({ server }) => server)].flatMap(([name, own]) => {
     const server = running.get(name);
     const writing = own.filter(({ hasWritten, isEncrypted }) => hasWritten || isEncrypted);
     const isSentinel = writing.length === 0 && own.some(({ findsPrimary }) => findsPrimary);

@@ -1,6 +1,5 @@
 /** Proposes the trials of the clusters under test, and keeps what their failovers have shown. Pure. */
 
-import { groupBy } from '../../../base/group-by.ts';
 import type { Random } from '../../../base/ports.ts';
 import { type Qualifier, qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { err } from '../../../base/result.ts';
@@ -193,7 +192,7 @@ export class ClusterPlan {
     const failovers = steps.flatMap(({ name, detail, failover }) =>
       failover === undefined ? [] : { ...failover, name, detail },
     );
-    for (const [cluster, own] of groupBy(failovers, ({ cluster }) => cluster)) {
+    for (const [cluster, own] of Map.groupBy(failovers, ({ cluster }) => cluster)) {
       const times = own.flatMap(({ electionMs }) => electionMs ?? []);
       if (times.length > 0 && !this.#failoversMs.has(cluster)) this.#failoversMs.set(cluster, times);
     }

@@ -1,5 +1,4 @@
 /** Aims cuts at the first writes after a start and after a recovery, with which many stores create a new log. Pure. */
-import { groupBy } from '../../../base/group-by.ts';
 import { type FileCall, fileMatcher } from '../../../faults/model/file-call.ts';
 import type { DiskResult } from '../../result/disk-result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
@@ -18,7 +17,7 @@ export function withFirstWrites(
   // A load writes as soon as the process serves, so its cut must be aimed before the start. An action waits for its step.
   const isByAction = load.type !== 'workload' && actions.length > 0;
   const regular = periods.find(({ period }) => period === 'work')?.calls ?? [];
-  const byKind = groupBy(regular, kindOf);
+  const byKind = Map.groupBy(regular, kindOf);
   const first = (['recovery', 'start'] as const).flatMap((during) => {
     const at = periods.findIndex(({ period }) => period === during);
     if (at < 0 || (during === 'start' && !isByAction && load.type !== 'workload')) return [];

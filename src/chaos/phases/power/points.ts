@@ -1,5 +1,4 @@
 /** Chooses the file calls before which the power fails, and in which ways. Pure. */
-import { groupBy } from '../../../base/group-by.ts';
 import { type FileCall, type FileCallType, fileMatcher, type Period } from '../../../faults/model/file-call.ts';
 import type { DiskResult } from '../../result/disk-result.ts';
 import type { Cut, Loss } from './cut.ts';
@@ -95,7 +94,7 @@ export function snapshotCutsOf(
 }
 
 function cutsIn(process: string, period: Period, calls: readonly FileCall[]): readonly RankedCut[] {
-  const groups = [...groupBy(calls, ({ type, file }) => `${type} ${patternOf(file)}`).values()];
+  const groups = [...Map.groupBy(calls, ({ type, file }) => `${type} ${patternOf(file)}`).values()];
   const stride = Math.ceil(groups.length / patternsMax);
   return groups.flatMap((group, position) => {
     const [sample] = group;

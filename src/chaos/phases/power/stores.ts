@@ -1,6 +1,5 @@
 /** Decides whose file calls a search sweeps, and says what it could not test. Pure. */
 
-import { groupBy } from '../../../base/group-by.ts';
 import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { firstOf } from '../../../faults/disk/report.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
@@ -41,7 +40,7 @@ export function storesOf(
     );
     return problem === null && selection.allows([`kill ${name} ${groupOf(store)} --lose-unsynced --before`]);
   });
-  return [...groupBy(stores, groupOf).values()].flatMap((group) => group.slice(0, 1));
+  return [...Map.groupBy(stores, groupOf).values()].flatMap((group) => group.slice(0, 1));
 }
 
 /** Returns the store that is a member of a Raft whose snapshots a search can cause, with the other voters. */
@@ -66,7 +65,7 @@ export function snapshotStoreOf(
 
 /** These gaps do not prevent a pass: a mapping that is never synced makes its own trial inconclusive. */
 export function untestedGaps(disks: readonly DiskResult[]): readonly string[] {
-  return [...groupBy(disks, ({ process }) => process)].flatMap(([process, runs]) => {
+  return [...Map.groupBy(disks, ({ process }) => process)].flatMap(([process, runs]) => {
     const files = [...new Set(runs.flatMap(({ untested }) => untested))];
     return files.length === 0
       ? []

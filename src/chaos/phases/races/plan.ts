@@ -1,6 +1,5 @@
 /** Decides which actions overlap, and at which calls the first is held. Pure. */
 
-import { groupBy } from '../../../base/group-by.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { formatFault } from '../../../faults/planning/parse.ts';
@@ -135,7 +134,7 @@ function pointsOf(sites: readonly CallSite[], dataAt: DataAt): readonly Point[] 
     if (isEssential && !isRelease && holdsLock(sites.slice(0, sites.indexOf(firstWrite)), sites.slice(at)))
       points.push({ site: firstWrite, type: 'hold-request', isEssential, isStall: true });
   }
-  const alike = groupBy(points, ({ site, type, isStall }) => `${site.id} ${type} ${isStall}`);
+  const alike = Map.groupBy(points, ({ site, type, isStall }) => `${site.id} ${type} ${isStall}`);
   return [...alike.values()].flatMap((same) => same.find(({ isEssential }) => isEssential) ?? same[0] ?? []);
 }
 

@@ -1,5 +1,4 @@
 /** Learns the calls of an action from a few executions without faults. */
-import { groupBy } from '../../../base/group-by.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { commandCaller, observedCaller } from '../../../supervisor/participant.ts';
 import { writesIn } from '../../atomic/writes.ts';
@@ -112,7 +111,7 @@ function awaitedCalls(executions: readonly CleanExecution[], idle: Trace): Reado
     sitesOf(trace, idle).map(({ id, call }) => ({ id, isLate: call.atMs > endMs })),
   );
   return new Set(
-    [...groupBy(sites, ({ id }) => id)].flatMap(([id, alike]) => (alike.some(({ isLate }) => isLate) ? [] : id)),
+    [...Map.groupBy(sites, ({ id }) => id)].flatMap(([id, alike]) => (alike.some(({ isLate }) => isLate) ? [] : id)),
   );
 }
 
@@ -124,10 +123,13 @@ function isOneCurl(command: string): boolean {
 function disguisedCalls(executions: readonly CleanExecution[], idle: Trace, idleMs: number): Trace {
   const leftOut = executions.map(({ trace, endMs }) => {
     const during = trace.filter(({ atMs, wasPending }) => atMs <= endMs && !wasPending);
-    const [all, own] = [groupBy(during, callName), groupBy(sitesOf(during, idle), ({ call }) => callName(call))];
+    const [all, own] = [
+      Map.groupBy(during, callName),
+      Map.groupBy(sitesOf(during, idle), ({ call }) => callName(call)),
+    ];
     return { endMs, countOf: (name: string) => (all.get(name)?.length ?? 0) - (own.get(name)?.length ?? 0) };
   });
-  return [...groupBy(idle, callName)].flatMap(([name, calls]) =>
+  return [...Map.groupBy(idle, callName)].flatMap(([name, calls]) =>
     leftOut.every(({ endMs, countOf }) => countOf(name) > (excessFactor * calls.length * endMs) / idleMs)
       ? calls.slice(0, 1)
       : [],

@@ -1,5 +1,4 @@
 /** Collects what happens to the members during a scenario, for the explanation of a failure. */
-import { groupBy } from '../../../base/group-by.ts';
 import type { Clock } from '../../../base/ports.ts';
 import type { Run } from '../../../run/run.ts';
 import { leaderChanges, timelineOf } from '../../../supervisor/observe/leader-timeline.ts';
@@ -28,7 +27,9 @@ export class MemberEvents {
   /** The ids of the clusters whose leader has changed. A declared cluster has its name as its id. */
   get failedOver(): readonly string[] {
     const { periods } = timelineOf(this.#run.observer.observation().events);
-    return [...groupBy(periods, ({ cluster }) => cluster)].flatMap(([id, own]) => (leaderChanges(own) > 0 ? id : []));
+    return [...Map.groupBy(periods, ({ cluster }) => cluster)].flatMap(([id, own]) =>
+      leaderChanges(own) > 0 ? id : [],
+    );
   }
 
   /** The events so far, in their order. */

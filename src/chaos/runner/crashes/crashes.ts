@@ -4,7 +4,6 @@ import { setMaxListeners } from 'node:events';
 import { constants } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import { panicExitCode } from '../../../base/go/panic.ts';
-import { groupBy } from '../../../base/group-by.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
@@ -250,7 +249,7 @@ export class Crashes {
   /** Resolves to the processes that their policy has restarted, apart from periodic jobs. */
   async restarts(faults: readonly Span[]): Promise<readonly Restarted[]> {
     const healMs = lastHealMs(faults, this.#startMs);
-    const byName = groupBy(await this.#unexplained(), ({ name }) => name);
+    const byName = Map.groupBy(await this.#unexplained(), ({ name }) => name);
     return this.#run.supervisor.processes.flatMap((process) => {
       const { name } = process.spec;
       const all = byName.get(name) ?? [];

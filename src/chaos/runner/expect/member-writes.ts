@@ -1,6 +1,5 @@
 /** Finds out whether one etcd member acknowledges writes. A slow login must not look like a refusal. */
 
-import { deferred } from '../../../base/deferred.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type CallFailure, errorText, isAboutRights } from '../../../etcd/client/call-failure.ts';
@@ -38,7 +37,7 @@ export class MemberWrites {
   readonly #endpoint: MemberEndpoint;
   readonly #key: Buffer;
   readonly #signal: AbortSignal;
-  readonly #acknowledged = deferred();
+  readonly #acknowledged = Promise.withResolvers<void>();
   readonly #clock: Clock;
 
   /** The caller must abort `signal` when it is done. That cancels pending writes and closes their connections. */

@@ -1,6 +1,5 @@
 /** Keeps the timeline of a run's faults, and tells when each fault begins, takes effect and is over. */
 
-import { type Deferred, deferred } from '../../../base/deferred.ts';
 import type { Clock } from '../../../base/ports.ts';
 import type { FaultFacts, RunEvent } from '../../../supervisor/observe/model.ts';
 import { fromUnixMs } from '../../clock.ts';
@@ -19,8 +18,8 @@ export interface FaultListener {
 interface Watched {
   /** How long the effect took to be seen, or null if the effect has not been seen. */
   afterMs: number | null;
-  readonly effective: Deferred;
-  readonly healed: Deferred;
+  readonly effective: PromiseWithResolvers<void>;
+  readonly healed: PromiseWithResolvers<void>;
 }
 
 export class FaultWatch {
@@ -116,7 +115,7 @@ export class FaultWatch {
   #of(id: string): Watched {
     const known = this.#faults.get(id);
     if (known !== undefined) return known;
-    const watched = { afterMs: null, effective: deferred(), healed: deferred() };
+    const watched = { afterMs: null, effective: Promise.withResolvers<void>(), healed: Promise.withResolvers<void>() };
     this.#faults.set(id, watched);
     return watched;
   }

@@ -1,7 +1,6 @@
 /** Chooses the few lines of each log that may explain a failure. Pure. */
 
 import { counted } from '../../../base/english.ts';
-import { groupBy } from '../../../base/group-by.ts';
 import { abridged } from '../../../base/shortened.ts';
 import { maskPasswords } from '../../../base/shown-url.ts';
 import type { ProcessOutput } from '../../result/result.ts';
@@ -38,7 +37,7 @@ export function logExcerpts(
   const excerpts = logs.map(({ name, lines, untilVerdict, project }) => {
     const { crash, messages } =
       name === crashed ? splitCrash(lines, project) : { crash: [], messages: lines.filter(isMessage) };
-    const byShape = groupBy(messages, shapeOf);
+    const byShape = Map.groupBy(messages, shapeOf);
     const fresh = [...byShape].flatMap(([shape, similar]) => (known.has(shape) ? [] : similar.slice(0, 1)));
     for (const line of lines) known.add(shapeOf(line));
     const chosen = mostTelling(fresh);
@@ -68,7 +67,7 @@ export function exceptionLines(baseline: readonly ProcessOutput[], { lines, proj
     return [exception, (project && projectFrameOf(traced, project)) || []].flat().map(shown);
 
   const errors = lines.filter((line) => isMessage(line) && errorWord.test(line) && !usual.has(shapeOf(line)));
-  const [similar = []] = [...groupBy(errors, shapeOf).values()].sort((a, b) => b.length - a.length);
+  const [similar = []] = [...Map.groupBy(errors, shapeOf).values()].sort((a, b) => b.length - a.length);
   return similar.slice(0, 1).map((line) => folded(line, similar));
 }
 

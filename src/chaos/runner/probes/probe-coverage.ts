@@ -1,6 +1,5 @@
 /** Counts what a probe has observed before, during and after the faults. Pure. */
 import { bisect } from '../../../base/bisect.ts';
-import { groupBy } from '../../../base/group-by.ts';
 import type { Coverage, Requirement } from '../../history/coverage.ts';
 import type { FaultPeriod, Span } from '../../result/result.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';
@@ -51,7 +50,7 @@ export class ProbeCoverage {
     return [
       { ...before, phase: 'before' },
       { what: 'good answers', phase: 'after', required: 1, seen: after, advice: 'end the steps with wait: recovered' },
-      ...[...groupBy(probed, ({ command }) => command)].map(([command, periods]) => this.#during(command, periods)),
+      ...[...Map.groupBy(probed, ({ command }) => command)].map(([command, periods]) => this.#during(command, periods)),
     ];
   }
 

@@ -1,6 +1,5 @@
 /** Explains a declared cluster without a leader whose members give responses that no pattern of a role matches. Pure. */
 import { listed } from '../../../base/english.ts';
-import { groupBy } from '../../../base/group-by.ts';
 import { quoted } from '../../../base/shortened.ts';
 
 /** Members may respond with other words while they start or campaign, so the hint waits for so long. */
@@ -9,7 +8,7 @@ export const unmatchedGraceMs = 5_000;
 /** `responses` has the unmatched response of each member that has such a response. Returns null if there is none. */
 export function unmatchedRolesText(cluster: string, responses: ReadonlyMap<string, string>): string | null {
   if (responses.size === 0) return null;
-  const clauses = [...groupBy([...responses], ([, response]) => response)].map(
+  const clauses = [...Map.groupBy([...responses], ([, response]) => response)].map(
     ([response, members]) =>
       `${quoted(response)} from ${listed(
         members.map(([name]) => name),

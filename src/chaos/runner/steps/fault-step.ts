@@ -1,5 +1,4 @@
 /** The step `fault`: waits for the roles that it names, injects it, and waits for its effect. */
-import { deferred } from '../../../base/deferred.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { qualifier } from '../../../base/qualifier.ts';
 import { err, type Result } from '../../../base/result.ts';
@@ -188,8 +187,8 @@ export class FaultSteps {
   /** Does not wait for the rest of an election once the steps have ended. The last heal ends the election. */
   #elect(command: FaultCommand): Promise<Result<FaultReply, string>> {
     const { run, interrupted } = this.#context;
-    const ended = deferred();
-    if (interrupted.aborted) ended.resolve();
+    const ended = Promise.withResolvers<unknown>();
+    if (interrupted.aborted) ended.resolve(null);
     interrupted.addEventListener('abort', ended.resolve);
     return Promise.race([run.faults.execute(command), ended.promise.then(() => err('the run ended early'))]).finally(
       () => interrupted.removeEventListener('abort', ended.resolve),

@@ -1,7 +1,6 @@
 /** Executes the steps of a scenario, and records the result of each. */
 
 import { invariant, unreachable } from '../../../base/assert.ts';
-import { deferred } from '../../../base/deferred.ts';
 import { listed } from '../../../base/english.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { ok, type Result } from '../../../base/result.ts';
@@ -175,7 +174,8 @@ export class StepRunner {
     if (!this.#hasStopped) await this.#rechecks.beforeHeal();
     await this.close();
     if (stopped.aborted) return ok(undefined);
-    const { promise: calledOff, resolve: stop } = deferred();
+    const { promise: calledOff, resolve } = Promise.withResolvers<null>();
+    const stop = (): void => resolve(null);
     stopped.addEventListener('abort', stop);
     const ids = this.#faults.unhealed.size === 0 ? 'all' : healable();
     const healed = await Promise.race([

@@ -149,7 +149,7 @@ function typedWords(): readonly string[] {
  */
 function write(fd: number, text: string | Uint8Array): void {
   const bytes = bytesOf(text);
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     try {
       at += writeSync(fd, bytes, at);
     } catch (error) {

@@ -19,7 +19,7 @@ const messageBytesMax = 64 * 1024 * 1024;
 export const grpcStream: StreamDecoder = (codec, onMessage) => {
   const assembler = new MessageAssembler(messageBytesMax);
   return (bytes) => {
-    for (assembler.pos = 0; assembler.pos < bytes.length; ) {
+    for (assembler.pos = 0; assembler.pos < bytes.length;) {
       const taken = assembler.take(bytes, bytes.length);
       if (taken.type === 'more') return;
       if (taken.type === 'tooLarge' || taken.flags !== 0) throw new ProtoError('compressed or oversized message');

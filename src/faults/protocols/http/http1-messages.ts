@@ -99,7 +99,7 @@ export class MessageReader {
 
   /** Returns false if the chunk is not valid HTTP. */
   read(chunk: Buffer): boolean {
-    for (this.#lineStart = 0; this.#lineStart < chunk.length; ) {
+    for (this.#lineStart = 0; this.#lineStart < chunk.length;) {
       const end = chunk.indexOf('\n', this.#lineStart) + 1 || chunk.length;
       this.#parsedEnd = end;
       if (typeof this.#parser.execute(chunk.subarray(this.#lineStart, end)) !== 'number') return false;

@@ -33,7 +33,7 @@ export class FrameScanner {
   scan(chunk: Buffer): readonly Frame[] {
     const frames: Frame[] = [];
     if (this.#frame !== null) this.#frame.offset = 0;
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (this.#remainingBytes > 0) {
         const end = Math.min(chunk.length, at + this.#remainingBytes);
         if (this.#frame !== null && (this.#keepsData || hasHeaders(this.#frame.type)))

@@ -87,7 +87,7 @@ function lowerCase(letters: string): string {
 function nestedCommentEnd(sql: string, start: number): number {
   const delimiter = /\/\*|\*\/|$/g;
   delimiter.lastIndex = start;
-  for (let depth = 1; depth > 0; ) depth += delimiter.exec(sql)?.[0] === '/*' ? 1 : -1;
+  for (let depth = 1; depth > 0;) depth += delimiter.exec(sql)?.[0] === '/*' ? 1 : -1;
   return delimiter.lastIndex;
 }
 

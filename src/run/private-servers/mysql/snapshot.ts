@@ -46,7 +46,7 @@ export async function dumpDatabases(
 ): Promise<Result<Snapshot, string>> {
   const start = spool.bytes;
   const write = (sql: Buffer): void => {
-    for (let at = 0; at < sql.length; ) at += writeSync(spool.descriptor, sql, at, sql.length - at, spool.bytes + at);
+    for (let at = 0; at < sql.length;) at += writeSync(spool.descriptor, sql, at, sql.length - at, spool.bytes + at);
     spool.bytes += sql.length;
   };
   for (let attempt = 0; attempt < attemptsMax; attempt++) {

@@ -44,7 +44,7 @@ export function bucketsOf(bytes: Uint8Array, known: number): number {
 /** Divides operations into views of at most `opsMax` each. */
 export function splitOps(bytes: Uint8Array, opsMax: number): Uint8Array[] {
   const parts: Uint8Array[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const start = at;
     for (let ops = 0; ops < opsMax && at < bytes.length; ops++) at += opBytes(bytes, at);
     parts.push(bytes.subarray(start, at));
@@ -57,7 +57,7 @@ function opBytes(bytes: Uint8Array, at: number): number {
 }
 
 export function visitOps(bytes: Uint8Array, visit: OpVisitor): void {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const kind = bytes[at] ?? 0;
     const keyAt = at + opHeaderBytes;
     const valueAt = keyAt + readU16(bytes, at + 1);

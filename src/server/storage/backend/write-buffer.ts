@@ -65,7 +65,7 @@ export class WriteBuffer {
   take(): Ops {
     const { count, bytes } = this.#marked;
     const parts: Uint8Array[] = [];
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       const part = (this.#full[0] ?? this.#writer.bytes.subarray(this.#start, this.#end)).subarray(0, left);
       parts.push(part);
       this.#drop(part.length);

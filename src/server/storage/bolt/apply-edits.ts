@@ -21,7 +21,7 @@ async function applyShare(pager: Pager, node: Node, edits: Edits, from: number, 
   if (node.isLeaf) return node.merge(edits, from, to);
   const shares = shareOut(node, edits, from, to);
   let changed = false;
-  for (let next = 0; next < shares.length; ) {
+  for (let next = 0; next < shares.length;) {
     for (const child of await changeableChildren(pager, node, shares, next)) {
       const share = shares[next++];
       if (share === undefined || !(await applyShare(pager, child, edits, share.from, share.to))) continue;
@@ -42,7 +42,7 @@ interface Share {
 /** Distributes edits to the children of a branch, in order. Children without edits are omitted. */
 function shareOut(branch: Node, edits: Edits, from: number, to: number): Share[] {
   const shares: Share[] = [];
-  for (let start = from; start < to; ) {
+  for (let start = from; start < to;) {
     const index = childIndexFor(branch, edits.keys[start] ?? noBytes);
     const end = index + 1 < branch.count ? edits.lowerBound(branch.key(index + 1), start, to) : to;
     shares.push({ index, from: start, to: end });

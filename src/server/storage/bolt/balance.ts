@@ -35,7 +35,7 @@ async function changeableChild(branch: Node, index: number, context: Pick<Balanc
 
 async function balanceBelow(branch: Node, context: BalanceContext): Promise<void> {
   if (branch.isLeaf) return;
-  for (let index = 0; index < branch.count; ) {
+  for (let index = 0; index < branch.count;) {
     const child = branch.child(index);
     if (typeof child === 'number') {
       index++;

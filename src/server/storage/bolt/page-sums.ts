@@ -4,7 +4,7 @@
  *
  * Hot path: for each page that is read from disk, the checksum is computed and compared once (bench/bolt.ts, bench/backend.ts).
  */
-import { crc32 } from '../../../base/crc32.ts';
+import { crc32 } from 'node:zlib';
 
 /** A page whose checksum is not the expected one. */
 export interface SumMismatch {

@@ -9,7 +9,7 @@
  * before it was durable when `done` was written. The CRC of a record continues that of the one before, so that leftovers of an earlier
  * run are never mistaken for a continuation.
  */
-import { crc32 } from '../../../base/crc32.ts';
+import { crc32 } from 'node:zlib';
 import type { PageSums } from './page-sums.ts';
 
 const signature = [0x746c6f62, 0x736d7573, 1] as const;
@@ -96,7 +96,7 @@ export function replay(bytes: Buffer, pageSize: number, identity: string, sums: 
   let chain = crc32(bytesOf(header));
   let durable: Replayed | null = null;
   let open: OpenRecord | null = null;
-  for (let at = headerWords; ; ) {
+  for (let at = headerWords; ;) {
     const record = recordAt(words, at, chain);
     if (record === null) break;
     const { body } = record;

@@ -3,7 +3,7 @@
  * created the file anew, by a restore or a defragmentation, or it may be another member's. With as many transactions and pages, the meta
  * pages are then the same, while other pages differ. Damage never affects that many.
  */
-import { crc32 } from '../../../base/crc32.ts';
+import { crc32 } from 'node:zlib';
 import type { DiskFile } from '../../../base/ports.ts';
 import { decodeBucketValue } from './bucket-value.ts';
 import type { Meta } from './meta.ts';

@@ -74,7 +74,7 @@ class Scan {
     const { from, to } = this.#range;
     const start = from === null ? 0 : childIndexFor(branch, from);
     const end = to === null ? branch.count : Math.max(start + 1, lowerBound(branch, to));
-    for (let index = start; index < end; ) {
+    for (let index = start; index < end;) {
       const children = await this.#children(branch, index, end);
       for (const child of children) {
         if (!(child.isLeaf ? this.#scanLeaf(child) : await this.run(child))) return false;

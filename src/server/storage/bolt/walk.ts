@@ -40,7 +40,7 @@ class Walk {
 
   /** `bounds` are those of the pages at the same positions in `ids`. `bucket` is the bucket to which they belong, if known. */
   async run(ids: readonly number[], bounds: readonly Bounds[], bucket: string | null): Promise<void> {
-    for (let index = 0; index < ids.length; ) {
+    for (let index = 0; index < ids.length;) {
       const pages = await this.#read(ids, index, bucket);
       for (const [i, page] of pages.entries()) {
         if (page !== null && this.#walker.visit(page))

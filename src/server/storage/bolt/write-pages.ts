@@ -25,7 +25,7 @@ export async function writePages(
   turn?: () => Promise<void>,
 ): Promise<Span[]> {
   const runs = runsOf(pages, pageSize);
-  for (let next = 0, concurrency = 1; next < runs.length; ) {
+  for (let next = 0, concurrency = 1; next < runs.length;) {
     const batch = runs.slice(next, next + concurrency);
     next += batch.length;
     const writes = Promise.allSettled(batch.map(({ buffers, page }) => file.writev(buffers, page * pageSize)));

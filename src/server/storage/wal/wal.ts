@@ -269,7 +269,7 @@ export class Wal {
   }
 
   async #append(bytes: Buffer, mustSync: boolean): Promise<void> {
-    for (let rest = bytes; rest.length > 0; ) {
+    for (let rest = bytes; rest.length > 0;) {
       // Syncs come at the end of whole sectors, because only there can a torn write be distinguished from damage.
       const limit = wholeSectors(this.#syncedTo + this.#settings.unsyncedBytesMax);
       if (this.#position >= limit) await this.#sync();

@@ -1,6 +1,6 @@
 /** The plan for drawn shapes of a stack: declared clusters, replicas, logins, TLS, and one to five members. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { healthyRunOf } from '../../../../src/chaos/phases/faults/aims.ts';
@@ -78,7 +78,7 @@ const shapes = fc.record({
 
 it('every shape of a stack gets the essential trials that the manual lists', () =>
   fc.assert(
-    fc.asyncProperty(shapes, async (shape) => {
+    fc.property(shapes, async (shape) => {
       const { topology, urgent } = await planned(shape);
       const etcds = numbered('etcd', shape.members);
       const faults = urgent

@@ -1,7 +1,6 @@
 /** How the steps of a scenario are carried out, and how the scenario's faults end when the steps are done. */
 
 import { describe, expect, it } from 'vitest';
-import { deferred } from '../../../../src/base/deferred.ts';
 import type { EnvironmentVariables } from '../../../../src/base/environment-variables.ts';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
 import { historyClock } from '../../../../src/chaos/clock.ts';
@@ -105,7 +104,7 @@ it.each(['kill', 'restart'])(
   'warns of a fault that misses another fault that it was written to overlap, if %s is slow',
   async (slow) => {
     const clock = new ManualClock();
-    const first = deferred();
+    const first = Promise.withResolvers<void>();
     const warnings: string[] = [];
     const step = (words: string) =>
       ({ ...alarm, text: words, task: { type: 'fault', command: faultOf(words), order: [] } }) as const;

@@ -1,5 +1,5 @@
 /** Flags are read as pflag does. The errors are those of the real etcdctl. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   boolFlag,
@@ -71,9 +71,9 @@ describe('parseFlags', () => {
 });
 
 describe('CSV', () => {
-  it('reads the fields that it has written', () => {
+  it('reads the fields that it has written', async () => {
     const field = fc.string({ unit: fc.constantFrom('a', ',', '"', ' ', '\n', '\\', '.', 'é') });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(field, { minLength: 1 }), (fields) => {
         // A single empty field is an empty line, as in Go.
         expect(readCsvLine(writeCsvLine(fields))).toEqual({ ok: true, value: fields });

@@ -1,5 +1,5 @@
 /** What people type into `etcdctl txn` and `etcdctl watch` is read as etcdctl 3.6.5 reads it, with its errors. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseFlags } from '../../../../src/base/cobra/parse-flags.ts';
 import { watchRequest, watchWords } from '../../../../src/cli/etcd-tools/etcdctl/commands/watch-words.ts';
@@ -91,11 +91,11 @@ describe('a watch', () => {
   });
 });
 
-it('a prefix covers the keys that begin with it, and no others', () => {
+it('a prefix covers the keys that begin with it, and no others', async () => {
   const bytes = fc.uint8Array({ max: 255, maxLength: 4 }).map((all) => Buffer.from(all));
   const nearly = fc.constantFrom(0, 1, 0xfe, 0xff);
   const edge = fc.array(nearly, { maxLength: 4 }).map((all) => Buffer.from(all));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(bytes, edge), fc.oneof(bytes, edge), (prefix, key) => {
       const end = prefixEnd(prefix);
       const isOpen = end.equals(Buffer.of(0));

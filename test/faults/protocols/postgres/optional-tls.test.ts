@@ -1,11 +1,10 @@
 import { expect, it, vi } from 'vitest';
-import { deferred } from '../../../../src/base/deferred.ts';
 import { requiresTls } from '../../../../src/faults/protocols/postgres/optional-tls.ts';
 import { postgres, postgresLogin, query } from '../../calls/conversations.ts';
 import { recorded } from '../../calls/recorded.ts';
 
 async function askForTls(relay: ReturnType<typeof recorded>, serverAddress?: string) {
-  const passed = deferred();
+  const passed = Promise.withResolvers<void>();
   const pass = vi.fn((_direction: string) => passed.resolve());
   const connection = relay.connect({ pass }, serverAddress);
   connection.up(postgres('', '\x04\xd2\x16\x2f'));

@@ -2,7 +2,7 @@
  * The filter that makes a PostgreSQL connection read-only. test/interop/stale-primary compares the filter with a real
  * standby.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { StandbyFilter } from '../../../../src/faults/protocols/postgres/standby.ts';
 import { standbySql } from '../../../../src/faults/protocols/postgres/standby-sql.ts';
@@ -105,8 +105,8 @@ const response = fc.oneof(
   fc.constant([refusalError, message('E', 'SERROR\0VERROR\0C25006\0Mcannot execute LISTEN during recovery\0\0')]),
 );
 
-it('changes only what it must, however the traffic is split and pipelined', () => {
-  fc.assert(
+it('changes only what it must, however the traffic is split and pipelined', async () => {
+  await fc.assert(
     fc.property(fc.array(request), fc.array(response), places, places, (requests, responses, upCuts, downCuts) => {
       const { filter, onReadOnly, onObstacle } = newFilter();
       const up = [[startup(), startup('default_transaction_read_only\0on\0')], ...requests];
@@ -126,8 +126,8 @@ it('changes only what it must, however the traffic is split and pipelined', () =
   );
 });
 
-it('changes no literal, quoted name or comment', () => {
-  fc.assert(
+it('changes no literal, quoted name or comment', async () => {
+  await fc.assert(
     fc.property(statements, ([sent = '', arrives]) => void expect(standbySql(sent)).toBe(arrives)),
     { numRuns: sweep(2_000) },
   );

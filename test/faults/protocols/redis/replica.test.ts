@@ -2,7 +2,7 @@
  * The filter that makes a Redis connection read-only. test/interop/stale-primary compares the filter with a real
  * replica.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import { replicaFilter } from '../../../../src/faults/protocols/redis/replica.ts';
 import { lineBytesMax } from '../../../../src/faults/protocols/redis/replica-responses.ts';
@@ -160,8 +160,8 @@ const exchanges = fc
     return [openingHello, ...drawn.map((one) => (Array.isArray(one) ? transactionOf(one, ++transactions) : one))];
   });
 
-it('changes only what it must, however the traffic is split and pipelined', () => {
-  fc.assert(
+it('changes only what it must, however the traffic is split and pipelined', async () => {
+  await fc.assert(
     fc.property(exchanges, push, places, places, (all, pushed, upCuts, downCuts) => {
       const { filter, onObstacle } = newFilter();
       const textOf = (side: keyof Exchange, between = '') => all.map((exchange) => exchange[side]).join(between);

@@ -52,7 +52,7 @@ async function connect(): Promise<RawPeer> {
 
 function messagesIn(data: Buffer): Buffer[] {
   const messages: Buffer[] = [];
-  for (let pos = 0; pos < data.length; ) {
+  for (let pos = 0; pos < data.length;) {
     const end = pos + 5 + data.readUInt32BE(pos + 1);
     messages.push(data.subarray(pos + 5, end));
     pos = end;

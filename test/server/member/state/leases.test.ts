@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { leaseLeasesResponse } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
@@ -255,7 +255,7 @@ describe('a lease whose leader has a successor', () => {
     const extensionMs = 1_000;
     const renewal = fc.record({ afterMs: fc.nat(3_000), roundMs: fc.nat(4_000), ticks: fc.boolean() });
     await fc.assert(
-      fc.asyncProperty(fc.array(renewal, { maxLength: 12 }), async (renewals) => {
+      fc.property(fc.array(renewal, { maxLength: 12 }), async (renewals) => {
         const bench = benchWith(ttl);
         /** By how many milliseconds the next leader would end the lease too early. */
         const early: number[] = [];

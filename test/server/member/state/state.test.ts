@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { putRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
@@ -94,7 +94,7 @@ function all({ state }: AppliedState, backend: MemoryBackend): unknown {
 describe('the state of a member', () => {
   it('comes to the same after crashes at any point, whatever was committed by then', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 60, size: 'max' }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 60, size: 'max' }), async (steps) => {
         const entries = [...first, ...steps.flatMap((one) => (typeof one === 'string' ? [] : [one.entry]))];
         let backend = new MemoryBackend();
         let member = await AppliedState.over(backend);

@@ -2,7 +2,7 @@
  * Whatever happens to a file between two starts, a good page is never reported as damaged. And once the checksums belong to the file, no
  * damaged page passes as a good one. Power and disks fail at any operation, and other programs write to the file or replace it.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { copyDatabase } from '../../../../src/server/storage/backend/defragment.ts';
@@ -243,7 +243,7 @@ describe('page checksums', () => {
   }, async () => {
     let kept = 0;
     let starts = 0;
-    const lives = fc.asyncProperty(fc.nat(), fc.array(anyEra, { minLength: 1, maxLength: 6 }), async (seed, eras) => {
+    const lives = fc.property(fc.nat(), fc.array(anyEra, { minLength: 1, maxLength: 6 }), async (seed, eras) => {
       const world = await newWorld(seed);
       const { disk } = world;
       for (const era of eras) {

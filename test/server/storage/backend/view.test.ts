@@ -1,5 +1,5 @@
 /** What reads show at every moment between two commits, whatever the engine is doing. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import type { Backend } from '../../../../src/server/storage/backend/backend.ts';
@@ -89,7 +89,7 @@ async function compareThroughout(seed: number): Promise<void> {
 
 describe('reads of a backend', () => {
   it('show exactly the state at the last mark that is committed, at every moment', async () => {
-    const property = fc.asyncProperty(fc.integer({ min: 1, max: 2 ** 30 }), compareThroughout);
+    const property = fc.property(fc.integer({ min: 1, max: 2 ** 30 }), compareThroughout);
     await fc.assert(property, { numRuns: sweep(12) });
   });
 

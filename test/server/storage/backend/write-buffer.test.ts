@@ -1,5 +1,5 @@
 /** The buffer for puts and deletes on their way to the engine. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { splitOps, visitOps } from '../../../../src/server/storage/backend/ops.ts';
 import { WriteBuffer } from '../../../../src/server/storage/backend/write-buffer.ts';
@@ -45,7 +45,7 @@ const step = fc.oneof(
 );
 
 describe('the write buffer', () => {
-  it('gives out what was marked, once and in order, and keeps the rest', () => {
+  it('gives out what was marked, once and in order, and keeps the rest', async () => {
     const property = fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
       const buffer = new WriteBuffer();
       let marked: Op[] = [];
@@ -69,7 +69,7 @@ describe('the write buffer', () => {
       expect(taken(buffer)).toEqual([...marked, ...tail]);
       expect(buffer.bytes).toBe(0);
     });
-    fc.assert(property, { numRuns: 150 });
+    await fc.assert(property, { numRuns: 150 });
   });
 
   it('takes keys of up to 32,768 bytes, as bbolt does, and none that are empty', () => {

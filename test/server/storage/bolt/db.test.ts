@@ -1,5 +1,5 @@
 /** Compares the database with a model through many commits, and checks what is promised to readers meanwhile. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { BoltDb, type BoltOptions } from '../../../../src/server/storage/bolt/db.ts';
@@ -416,7 +416,7 @@ describe('a database', () => {
 describe('the last key', () => {
   it('is the greatest one, or null in an empty bucket', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.uniqueArray(fc.string({ minLength: 1, maxLength: 6, unit: 'grapheme-ascii' }), { maxLength: 300 }),
         async (keys) => {
           const db = await BoltDb.open(await newDisk(), path, { pageSize: 1024 });

@@ -1,5 +1,5 @@
 /** The parts of the database that decide something without touching a file. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { fitsInline } from '../../../../src/server/storage/bolt/bucket-value.ts';
@@ -16,8 +16,8 @@ import { bytes } from './model.ts';
 const anyBytes = fc.uint8Array({ maxLength: 12 });
 
 describe('keys', () => {
-  it('are ordered as Buffer.compare has it', () => {
-    fc.assert(fc.property(anyBytes, anyBytes, (a, b) => Math.sign(compareBytes(a, b)) === Buffer.compare(a, b)));
+  it('are ordered as Buffer.compare has it', async () => {
+    await fc.assert(fc.property(anyBytes, anyBytes, (a, b) => Math.sign(compareBytes(a, b)) === Buffer.compare(a, b)));
   });
 });
 
@@ -35,8 +35,8 @@ describe('64-bit integers', () => {
 });
 
 describe('edits', () => {
-  it('are sorted by key, the last of a key staying', () => {
-    fc.assert(
+  it('are sorted by key, the last of a key staying', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.integer({ min: 1, max: 30 }), fc.option(fc.integer()))), (list) => {
         const edits = new Edits();
         const expected = new Map<number, number | null>();
@@ -67,8 +67,8 @@ function leafOf(lengths: readonly number[]): Node {
 }
 
 describe('a node', () => {
-  it('is divided into pages that hold all its items, none too few', () => {
-    fc.assert(
+  it('is divided into pages that hold all its items, none too few', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(900), { maxLength: 200 }),
         fc.constantFrom(0.1, 0.5, 0.9, 1),
@@ -103,8 +103,8 @@ describe('a node', () => {
     expect(fitsInline(leafOf([257 - 36]), 1024)).toBe(false);
   });
 
-  it('survives a round trip through a page', () => {
-    fc.assert(
+  it('survives a round trip through a page', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(40), { maxLength: 20 }), (lengths) => {
         const leaf = leafOf(lengths);
         const page = Buffer.alloc(4096, 0xff);

@@ -1,5 +1,5 @@
 /** The checksums of pages in memory, and the log that stores them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { PageChecksumError } from '../../../../src/server/storage/bolt/errors.ts';
@@ -115,12 +115,12 @@ describe('a log of page checksums', () => {
     expect(replay(Buffer.from(bytes), 4096, identity, new PageSums())).toBeNull();
   });
 
-  it('that is cut off or damaged tells of an earlier state, never of a wrong one', () => {
+  it('that is cut off or damaged tells of an earlier state, never of a wrong one', async () => {
     const damage = fc.oneof(
       fc.record({ type: fc.constant('cut' as const), at: fc.nat(bytes.length - 1) }),
       fc.record({ type: fc.constant('flip' as const), at: fc.nat(bytes.length - 1), bit: fc.nat(7) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(damage, (what) => {
         const copy = Buffer.from(what.type === 'cut' ? bytes.subarray(0, what.at) : bytes);
         if (what.type === 'flip') copy[what.at] = (copy[what.at] ?? 0) ^ (1 << what.bit);
