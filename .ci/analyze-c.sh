@@ -10,10 +10,7 @@ symbols() { nm --print-file-name --portability "$@" ./*.o | awk '!/tap-retry/ { 
 for folder in "$PWD"/src/faults/{disk,proxy/tap}; do
   cd "$(mktemp -d -p "$objects")"
   for file in "$folder"/*.c; do
-    flags=(-std=gnu23 -O2 -Wall -Wextra -Wpedantic -Wshadow -Werror -fanalyzer)
-    # GCC 12 reports a node that is appended to a list through a pointer to its last link as a leak.
-    [[ $file != */disk-threads.c ]] || flags+=(-Wno-analyzer-malloc-leak)
-    gcc "${flags[@]}" -c "$file"
+    gcc -std=gnu23 -O2 -Wall -Wextra -Wpedantic -Wshadow -Werror -fanalyzer -c "$file"
   done
   join -o 1.2,2.2 <(symbols --undefined-only) <(symbols --defined-only --extern-only) | tsort > /dev/null
 done

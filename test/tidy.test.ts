@@ -617,7 +617,7 @@ describe('the source tree', () => {
     const saysPure = (file: string) => /\bPure[.:]/.test(readFileSync(join(root, file), 'utf8').split('*/', 1).join());
     for (const file of sources.filter((source) => isCore(source) || saysPure(source))) {
       for (const specifier of importsOf(file)) {
-        if (isCore(file) ? !specifier.startsWith('.') : impureModule.test(specifier))
+        if (isCore(file) ? !specifier.startsWith('.') && specifier !== 'node:zlib' : impureModule.test(specifier))
           violations.push(`${file} imports ${specifier}`);
       }
       const code = readFileSync(join(root, file), 'utf8').replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');

@@ -36,6 +36,7 @@ static int open_socket(const char *name, bool is_server) {
   struct sockaddr_un address = {.sun_family = AF_UNIX};
   memcpy(address.sun_path + 1, name, strnlen(name, sizeof address.sun_path - 1));
   int own = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (own < 0) fail("socket");
   if (is_server && (bind(own, (struct sockaddr *)&address, sizeof address) < 0 || listen(own, 16) < 0)) fail("listen");
   if (!is_server && connect(own, (struct sockaddr *)&address, sizeof address) < 0) fail("connecting to the tracer");
   return own;
@@ -155,7 +156,9 @@ static int check(void) {
     _exit(send(pair[1], "", 1, 0) < 0);
   }
   close(pair[1]);
-  admit_program(dup(pair[0]), child);
+  int connection = dup(pair[0]);
+  if (connection < 0) fail("dup");
+  admit_program(connection, child);
   if (!read_memory(child, (uintptr_t)&disk, &(char){0}, 1) && errno != ESRCH) fail("process_vm_readv");
   while (waitid(P_ALL, 0, &(siginfo_t){0}, WEXITED | WNOWAIT) == 0 && collect_events()) resume_threads(0);
   return read(pair[0], &(char){0}, 1) != 1;

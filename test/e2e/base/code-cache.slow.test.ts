@@ -109,7 +109,7 @@ describe('a cache', () => {
   });
 
   it('is written anew for flags under which V8 rejects that of the build', async () => {
-    const env = { NODE_OPTIONS: '--max-old-space-size=99' };
+    const env = { NODE_OPTIONS: '--stack-trace-limit=99' };
     expect([await origin({}, env), await origin({}, env), await origin({})]).toEqual(['rejected', 'cache', 'cache']);
   });
 

@@ -53,7 +53,8 @@ static unsigned receiver_of(Address *from, Address *to) {
     struct inet_diag_msg body;
   } answer;
   memcpy(question.body.id.idiag_src, host.bytes, host.size);
-  memcpy(question.body.id.idiag_dst, host_of(from).bytes, host.size);
+  Host caller = host_of(from);
+  memcpy(question.body.id.idiag_dst, caller.bytes, host.size);
   if (send(diagnostics, &question, sizeof question, 0) < 0 || recv(diagnostics, &answer, sizeof answer, 0) < 0) return 0;
   return answer.head.nlmsg_type == SOCK_DIAG_BY_FAMILY ? answer.body.idiag_inode : 0;
 }

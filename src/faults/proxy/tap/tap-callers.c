@@ -22,6 +22,7 @@ static long status_of(pid_t thread, const char *label, int base) {
   char path[64], text[4096] = {0};
   snprintf(path, sizeof path, "/proc/%d/status", thread);
   int file = open(path, O_RDONLY);
+  if (file < 0) return -1;
   const char *found = read(file, text, sizeof text - 1) > 0 ? strstr(text, label) : NULL;
   close(file);
   return found == NULL ? -1 : strtol(found + strlen(label), NULL, base);

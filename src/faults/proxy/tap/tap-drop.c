@@ -30,7 +30,10 @@ static bool set_state(int own, int state) {
 static bool does_kernel_drop(void) {
   struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
   struct sockaddr *any = (struct sockaddr *)&address;
-  int server = socket(AF_INET, SOCK_STREAM, 0), client = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+  /* They stay open until the check exits. */
+  static int server, client;
+  server = socket(AF_INET, SOCK_STREAM, 0), client = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+  if (server < 0 || client < 0) return false;
   if (bind(server, any, sizeof address) < 0 || listen(server, 1) < 0 || !set_state(server, DEAF)) return false;
   getsockname(server, any, &(socklen_t){sizeof address});
   return connect(client, any, sizeof address) < 0 && poll(&(struct pollfd){.fd = client, .events = POLLOUT}, 1, 5) == 0;

@@ -32,7 +32,7 @@ static void take_order(void) {
 static int check(void) {
   Address address = {.v4 = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}}}, seen = {.v6 = {0}};
   int server = socket(AF_INET, SOCK_STREAM, 0);
-  if (bind(server, &address.any, sizeof address) < 0 || listen(server, 1) < 0) fail("listening on 127.0.0.1");
+  if (server < 0 || bind(server, &address.any, sizeof address) < 0 || listen(server, 1) < 0) fail("listening on 127.0.0.1");
   getsockname(server, &address.any, &(socklen_t){sizeof address});
   errno = ENOSYS;
   if (listener_at(&address, 0) == 0) fail("sock_diag");
