@@ -53,15 +53,18 @@ static unsigned receiver_of(Address *from, Address *to) {
     struct inet_diag_msg body;
   } answer;
   memcpy(question.body.id.idiag_src, host.bytes, host.size);
-  Host caller = host_of(from);
-  memcpy(question.body.id.idiag_dst, caller.bytes, host.size);
+  memcpy(question.body.id.idiag_dst, host_of(from).bytes, host.size);
   if (send(diagnostics, &question, sizeof question, 0) < 0 || recv(diagnostics, &answer, sizeof answer, 0) < 0) return 0;
   return answer.head.nlmsg_type == SOCK_DIAG_BY_FAMILY ? answer.body.idiag_inode : 0;
 }
 
 /* Returns the inode of a socket that listens at the address, or 0. If there are several, `choice` picks one. */
 unsigned listener_at(Address *to, int choice) {
-  return receiver_of(&(Address){.v6 = {.sin6_family = AF_INET6, .sin6_port = htons(choice)}}, to);
+  Address from;
+  memset(&from, 0, sizeof from);
+  from.v6.sin6_family = AF_INET6;
+  from.v6.sin6_port = htons(choice);
+  return receiver_of(&from, to);
 }
 
 /*
