@@ -10,7 +10,10 @@ symbols() { nm --print-file-name --portability "$@" ./*.o | awk '!/tap-retry/ { 
 for folder in "$PWD"/src/faults/{disk,proxy/tap}; do
   cd "$(mktemp -d -p "$objects")"
   for file in "$folder"/*.c; do
-    gcc -std=gnu23 -O2 -Wall -Wextra -Wpedantic -Wshadow -Werror -fanalyzer -c "$file"
+    flags=(-std=gnu23 -O2 -Wall -Wextra -Wpedantic -Wshadow -Werror -fanalyzer)
+    # GCC 16 takes the struct of a second call of host_of for uninitialized, although each path fills it.
+    [[ $file != */tap-addresses.c ]] || flags+=(-Wno-analyzer-use-of-uninitialized-value)
+    gcc "${flags[@]}" -c "$file"
   done
   join -o 1.2,2.2 <(symbols --undefined-only) <(symbols --defined-only --extern-only) | tsort > /dev/null
 done

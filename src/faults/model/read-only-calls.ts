@@ -20,6 +20,7 @@ const obstacleTexts: Readonly<Record<ReadOnlyObstacle, (caller: string, server: 
       `${server} has refused the login of ${caller} without TLS: allow that login ${isMysql ? '' : 'in pg_hba.conf '}for the test`,
     'remote-tls': (caller, server, isMysql) =>
       `${caller} uses TLS to ${server}, and the relay declines TLS only on loopback: ${isMysql ? withoutTls : 'use sslmode=disable for the test'}`,
+    compressed: (caller, server) => `${caller} compresses its traffic to ${server}: turn that off for the test`,
     'statement-refused': (caller, server) =>
       `${server} has refused to make a session of ${caller} read-only, as for an expired password or behind a proxy: connect to MySQL itself for the test`,
     'parameter-not-taken': (caller, server) =>

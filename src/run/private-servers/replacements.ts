@@ -35,6 +35,7 @@ import {
   localServers,
   runsOwnServer,
   sharedBrokerHints,
+  socketsIn,
   treatmentOf,
 } from './survey.ts';
 
@@ -253,6 +254,13 @@ export class Replacements {
         substitute: await this.substitutes.open(judgement.server, judgement.kind),
         scope: 'untapped',
       });
+    }
+    for (const path of tap.sockets ? [] : socketsIn(searchedEnvironments(plan))) {
+      const server = { address: null, sockets: [path], service: null, mentions: [] };
+      const judgement = isNew(server) ? await this.#judge(server) : null;
+      if (judgement?.decision !== 'private' && judgement?.decision !== 'refused') continue;
+      const substitute = await this.substitutes.open(judgement.server, judgement.kind);
+      this.#replaced.set(keyOf(server), { server, substitute, scope: 'untapped' });
     }
     const found = tap.processes
       ? []

@@ -1,6 +1,9 @@
 /** Decides before the start what the variables of a test get in place of the servers that they name, and what rules the test out. */
+import { statSync } from 'node:fs';
 import { listed } from '../../base/english.ts';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { dependenciesOf } from '../../supervisor/config/settings.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import type { Spec } from '../../supervisor/plan.ts';
@@ -94,6 +97,16 @@ export async function defaultServer(
     mentions: [],
   };
   return oldPorts.has(port) || (await isUp(server)) ? server : null;
+}
+
+/** Returns the unix sockets whose paths stand anywhere in these variables, as in `mysql:unix_socket=/tmp/mysql.sock;dbname=shop`. */
+export function socketsIn(environments: readonly EnvironmentVariables[]): readonly string[] {
+  const paths = environments
+    .flatMap((env) => Object.values(env))
+    .flatMap((value = '') => value.match(/\/[^/\s:;,&?'"()][^\s:;,&?'"()]*/g) ?? []);
+  return [...new Set(paths)].filter((path) =>
+    tryOr(() => statSync(path, { throwIfNoEntry: false })?.isSocket() === true, false),
+  );
 }
 
 export function defaultPortOf({ scheme, defaults }: ServerKind, { environment }: RunPlan): number {

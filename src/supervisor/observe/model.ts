@@ -268,6 +268,7 @@ export const readOnlyObstacles = [
   'remote-tls',
   'parameter-not-taken',
   'statement-refused',
+  'compressed',
   'made-writable',
   'unreadable',
 ] as const;

@@ -1,4 +1,5 @@
 /** Sends the same requests to a MariaDB or MySQL with unusual features and to its private server, and compares the responses. */
+import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Session } from '../../../src/run/private-servers/mysql/session.ts';
 import {
@@ -6,13 +7,13 @@ import {
   type DevelopmentMysql,
   flavours,
   hasMysqlServers,
+  mysqlPrograms,
   startMysql,
 } from '../../support/development-mysql.ts';
 import { until } from '../../support/until.ts';
 import { inProject, test } from './test-project.ts';
 
 const settings = [
-  '--default-time-zone=+09:00',
   '--sql-mode=STRICT_ALL_TABLES,ANSI_QUOTES',
   '--transaction-isolation=READ-COMMITTED',
   '--character-set-server=latin1',
@@ -37,10 +38,13 @@ CREATE TABLE audit (who text); CREATE TRIGGER audited AFTER INSERT ON orders FOR
 CREATE VIEW total AS SELECT count(*) AS n FROM orders;
 CREATE TABLE gone (id int); CREATE VIEW broken AS SELECT id FROM gone; GRANT SELECT ON gone TO app@localhost; DROP TABLE gone;
 CREATE DEFINER = app@localhost FUNCTION half(x int) RETURNS int DETERMINISTIC RETURN x DIV 2;
+CREATE VIEW halved AS SELECT half(9) AS n; /*M! CREATE TABLE checked (n int CHECK (n > 0)) */;
+/*M! SET STATEMENT check_constraint_checks = 0 FOR INSERT INTO checked VALUES (0) */;
+CREATE DEFINER = gone@elsewhere TRIGGER shop_jobs.orphan BEFORE DELETE ON shop_jobs.waiting FOR EACH ROW DO 1;
 CREATE DEFINER = app@localhost EVENT yearly ON SCHEDULE EVERY 1 YEAR STARTS '2037-01-01' DO DELETE FROM audit;
 CREATE USER narrow@localhost IDENTIFIED BY 'n'; GRANT SELECT, INSERT ON shop.* TO narrow@localhost; GRANT SELECT ON other.secrets TO narrow@localhost;
 CREATE ROLE writer; GRANT ALL ON shop_jobs.* TO writer; CREATE USER worker@localhost IDENTIFIED BY 'w'; GRANT writer TO worker@localhost;
-SET GLOBAL sql_select_limit = 1000;`;
+SET GLOBAL sql_select_limit = 99, time_zone = 'Asia/Tokyo';`;
 
 const ofFlavour = {
   mariadb: `SET DEFAULT ROLE writer FOR worker@localhost; CREATE SEQUENCE numbers NOCACHE; DO nextval(numbers);
@@ -50,12 +54,12 @@ const ofFlavour = {
 };
 
 const queries = `CHECKSUM TABLE orders, "odd \`name", legacy, sessions, prices, audit, shop_jobs.waiting;
-SELECT f + 0e0, hex(b), at, j FROM "odd \`name"; SELECT * FROM total; SELECT half(9), group_concat(note, note) FROM orders;
+SELECT f + 0e0, hex(b), at, j FROM "odd \`name"; SELECT * FROM total, halved; SELECT half(9), group_concat(note, note) FROM orders;
 SELECT id FROM orders WHERE MATCH (note) AGAINST ('ox'); SELECT event_name, status FROM information_schema.events;
 /*M! SELECT * FROM prices FOR SYSTEM_TIME ALL */; /*M! SELECT next_not_cached_value FROM numbers */;
 SELECT * FROM other.secrets; INSERT INTO legacy VALUES ('text'); SHOW CREATE TABLE orders;
 CREATE TRIGGER denied AFTER DELETE ON orders FOR EACH ROW SET @a = 1;
-SHOW GLOBAL VARIABLES;`;
+SET sql_select_limit = 9999; SHOW GLOBAL VARIABLES;`;
 
 /** These concern only the machine of a server, its files or its replication. */
 const ownSettings = new RegExp(
@@ -70,6 +74,9 @@ describe.skipIf(!hasMysqlServers).each(flavours)('a private %s', { timeout: 240_
   let development: DevelopmentMysql;
   beforeAll(async () => {
     development = await startMysql(flavour, 1, settings);
+    const zone =
+      await execa`${flavour === 'mysql' ? `${mysqlPrograms}/mysql_tzinfo_to_sql` : 'mariadb-tzinfo-to-sql'} /usr/share/zoneinfo/Asia/Tokyo Asia/Tokyo`;
+    await development.sql(`USE mysql; ${zone.stdout}`);
     await development.sql(seed + ofFlavour[flavour]);
   }, 120_000);
   afterAll(() => development[Symbol.asyncDispose]());
@@ -100,9 +107,9 @@ describe.skipIf(!hasMysqlServers).each(flavours)('a private %s', { timeout: 240_
   });
 
   it('has all accounts if a login may read them, and only the named databases of root', async () => {
-    const ask = `${client('worker', 'w')} -e 'SHOW GRANTS; SELECT * FROM shop_jobs.waiting'; ${client('root', 'root')} -e 'SELECT user, host FROM mysql.user ORDER BY 1, 2'; ${client('worker', 'wrong')} -e 'DO 1' 2>&1 || true`;
+    const ask = `${client('worker', 'w')} -e 'SHOW GRANTS; SELECT * FROM shop_jobs.waiting'; ${client('root', 'root')} -e 'SELECT user, host FROM mysql.user ORDER BY 1, 2'; ${client('worker', 'w')} -e 'DELETE FROM shop_jobs.waiting' 2>&1 || true; ${client('worker', 'wrong')} -e 'DO 1' 2>&1 || true`;
     const wanted = await inProject({}, ask);
-    expect(wanted).toMatch(/^7\n.*^root\tlocalhost.*ERROR 1045/ms);
+    expect(wanted).toMatch(/^7\n.*^root\tlocalhost.*ERROR 1449.*ERROR 1045/ms);
     const output = await test({ '.env': dotenv('root:root', 'shop_jobs') }, ask);
     expect(output).toMatch(/it lacks other and shop, which no file names/);
     expect(output.replace(ownSettings, '')).toBe(wanted);
@@ -124,6 +131,13 @@ describe.skipIf(!hasMysqlServers).each(flavours)('a private %s', { timeout: 240_
     expect(await test(files, `${client('app', 'pw')} -e 'DO 1'`)).toMatch(
       /accepts no login.*user and password.*exit 1$/s,
     );
+  });
+
+  it('without the tap, takes the place of its socket in a variable of any form', async () => {
+    const dsn = `DB_USER=app\nDB_PASSWORD=pw\nSOURCE="mysql:unix_socket=${development.socket};dbname=shop"`;
+    const erase = `php -r 'echo (new PDO(getenv("SOURCE"), "app", "pw"))->exec("DELETE FROM legacy");'`;
+    expect(await test({ '.env': dsn }, erase, { CLUSTERCTL_TAP: 'off' })).toMatch(/^1\nexit 0$/m);
+    expect(await development.sql('SELECT * FROM shop.legacy')).toBe('3');
   });
 
   it('gives way to a migration, and has its result', async () => {

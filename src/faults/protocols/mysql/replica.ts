@@ -149,7 +149,7 @@ export class ReplicaFilter implements ReadOnlyFilter {
       this.#hooks.onEncrypted();
       return restOfConnection;
     }
-    if (capabilities & compression) return this.#giveUp();
+    if (capabilities & compression) return this.#giveUp('compressed');
     this.#capabilities &= capabilities;
     this.#results.hasEofPackets = (this.#capabilities & capability.deprecateEof) === 0;
     this.#state = 'login';
@@ -238,9 +238,9 @@ export class ReplicaFilter implements ReadOnlyFilter {
     return packetOf(packet.readUInt8(headerBytes - 1), `\xff${code}#HY000${message}`);
   }
 
-  #giveUp(): FrameHandling {
+  #giveUp(obstacle: 'unreadable' | 'compressed' = 'unreadable'): FrameHandling {
     this.#state = 'passing';
-    this.#hooks.onObstacle('unreadable');
+    this.#hooks.onObstacle(obstacle);
     return restOfConnection;
   }
 }

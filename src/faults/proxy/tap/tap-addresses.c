@@ -60,11 +60,7 @@ static unsigned receiver_of(Address *from, Address *to) {
 
 /* Returns the inode of a socket that listens at the address, or 0. If there are several, `choice` picks one. */
 unsigned listener_at(Address *to, int choice) {
-  Address from;
-  memset(&from, 0, sizeof from);
-  from.v6.sin6_family = AF_INET6;
-  from.v6.sin6_port = htons(choice);
-  return receiver_of(&from, to);
+  return receiver_of(&(Address){.v6 = {.sin6_family = AF_INET6, .sin6_port = htons(choice)}}, to);
 }
 
 /*

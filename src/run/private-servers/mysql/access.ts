@@ -170,7 +170,7 @@ async function logIn(ways: readonly Target[], login: Login): Promise<Result<Sess
   let failure: string | null = null;
   for (const way of ways)
     try {
-      return ok(await Session.open(way, login));
+      return ok(await Session.openToRead(way, login));
     } catch (error) {
       failure ??= plainText(messageOf(error));
     }

@@ -10,6 +10,8 @@ export interface Accounts {
   readonly creations: readonly string[];
   /** These need the tables. */
   readonly grants: readonly string[];
+  /** The definers that no login can read. They get all rights on the copied databases. */
+  readonly unread: readonly string[];
   /** Whether anybody may log in without a password, and then write files. */
   readonly hasOpenSuperuser: boolean;
 }
@@ -27,7 +29,8 @@ const powerfulRights = ['SUPER', 'SYSTEM_VARIABLES_ADMIN', 'CREATE USER'];
 
 export async function readAccounts(access: MysqlAccess, source: Source): Promise<Accounts> {
   const sessions = [...new Set([...source.readers.keys(), ...access.ofProject])];
-  const known = (await allAccounts(sessions, access.isMariadb)) ?? (await ownAccounts(sessions, access.isMariadb));
+  const readable = await allAccounts(sessions, access.isMariadb);
+  const known = readable ?? (await ownAccounts(sessions, access.isMariadb));
   const tables = new Set<string>();
   const definers = new Set<string>();
   for (const [session, databases] of source.readers) {
@@ -45,11 +48,11 @@ export async function readAccounts(access: MysqlAccess, source: Source): Promise
       for (const name of await session.column(
         `SELECT definer FROM information_schema.${table} WHERE ${prefix}_schema IN ${list}`,
       ))
-        if (name !== '' && !known.has(name)) definers.add(name);
+        if (name !== '') definers.add(name);
   }
   const databases = source.databases.map(({ name }) => name);
-  // The rights of a definer that no login can read are assumed.
-  const assumed = [...definers].map((name) => ({
+  const unread = readable === null ? [...definers].filter((name) => !known.has(name)) : [];
+  const assumed = unread.map((name) => ({
     creations: [`CREATE USER IF NOT EXISTS ${account(name)} ACCOUNT LOCK`],
     grants: databases.map((database) => `GRANT ALL ON ${identifier(database)}.* TO ${account(name)}`),
   }));
@@ -62,10 +65,19 @@ export async function readAccounts(access: MysqlAccess, source: Source): Promise
   const grants = [...new Set(all.flatMap((one) => one.grants))].filter(
     (line) => !line.startsWith('GRANT PROXY') && hasObject(line),
   );
+  // A view can be created only if its definer may execute its functions.
+  const existing = [...definers].filter((name) => known.has(name) || unread.includes(name)).map(account);
   const isDefaultRole = (line: string): number => Number(line.includes(' DEFAULT ROLE '));
   return {
-    creations: [...new Set(all.flatMap(({ creations }) => creations))],
-    grants: grants.toSorted((a, b) => isDefaultRole(a) - isDefaultRole(b)),
+    creations: [
+      ...new Set(all.flatMap(({ creations }) => creations)),
+      ...existing.map((name) => `GRANT EXECUTE ON *.* TO ${name}`),
+    ],
+    grants: [
+      ...existing.map((name) => `REVOKE EXECUTE ON *.* FROM ${name}`),
+      ...grants.toSorted((a, b) => isDefaultRole(a) - isDefaultRole(b)),
+    ],
+    unread,
     hasOpenSuperuser: [...known.values()].some(isOpenSuperuser),
   };
 }

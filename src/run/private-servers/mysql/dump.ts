@@ -109,6 +109,11 @@ async function copy(
         : [
             `it lacks ${listed(source.leftOut, 'and')}, which no file names: list the project's databases under databases of its service`,
           ]),
+      ...(accounts.unread.length === 0
+        ? []
+        : [
+            `the stored code of ${listed(accounts.unread, 'and')} may use all copied databases and no other, since no known login may read the accounts`,
+          ]),
       ...(brokenViews.length === 0 ? [] : [`it lacks the invalid views ${listed(brokenViews, 'and')}`]),
     ].map(plainText),
   });
@@ -145,7 +150,7 @@ async function scriptFacts(
     plugins.map(([name = '', type = '', library = '']) => ({ name, type, library })),
   );
   const [[hasZones, offset] = []] = await session.rows(
-    "SELECT convert_tz(now(), 'UTC', 'Europe/Berlin') IS NOT NULL, timestampdiff(MINUTE, now(), convert_tz(now(), '+00:00', 'SYSTEM'))",
+    "SELECT coalesce(convert_tz(now(), '+00:00', 'UTC'), convert_tz(now(), '+00:00', 'Europe/Berlin')) IS NOT NULL OR @@global.time_zone LIKE '%/%', timestampdiff(MINUTE, now(), convert_tz(now(), '+00:00', 'SYSTEM'))",
   );
   const refill = [...volatile].flatMap(([table, kept]) => [
     `INSERT INTO ${table} SELECT * FROM ${kept}`,

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MysqlAccess } from './access.ts';
 import { type Row, Session } from './session.ts';
-import { prepare } from './source.ts';
 import { identifier, listOf, literal } from './sql.ts';
 
 interface Column {
@@ -65,16 +64,14 @@ export async function readTables(
 /** Writes the rows of one instant, with the login of `watcher`. Rejects with `GaveWay`, with the server's error, or with that of `write`. */
 export async function writeRows(
   watcher: Session,
-  access: MysqlAccess,
   databases: readonly string[],
   tables: readonly Table[],
   write: (sql: Buffer) => void,
 ): Promise<void> {
-  const session = await Session.open(watcher.target, watcher.login);
+  const session = await Session.openToRead(watcher.target, watcher.login);
   const done = new AbortController();
   let watching = Promise.resolve();
   try {
-    await prepare(session, access);
     const [id = ''] = await session.column('SELECT connection_id()');
     watching = giveWay(watcher, id, databases, done.signal).catch((error: unknown) => {
       if (!done.signal.aborted) session.abort(error);
@@ -87,7 +84,7 @@ export async function writeRows(
       await session.rows(sql);
     write(
       Buffer.from(
-        `SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', foreign_key_checks = 0;\n`,
+        `SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', foreign_key_checks = 0 /*M! , check_constraint_checks = 0 */;\n`,
       ),
     );
     if (tables.some(({ hasHistory }) => hasHistory)) write(Buffer.from('SET system_versioning_insert_history = 1;\n'));

@@ -8,6 +8,12 @@ import type { Login } from '../kind.ts';
 export type Row = readonly (Buffer | null)[];
 
 const connectTimeoutMs = 10_000;
+/** Each of the two comments is read by only one of MariaDB and MySQL. */
+const forReading = [
+  `SET sql_mode = '', lock_wait_timeout = 5, time_zone = '+00:00', sql_select_limit = ${2n ** 64n - 1n}, sql_big_selects = 1,
+    sql_quote_show_create = 1, autocommit = 1 /*M! , max_statement_time = 0 */ /*!80000 , max_execution_time = 0 */`,
+  'SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY',
+];
 
 export class Session {
   readonly login: Login;
@@ -47,6 +53,18 @@ export class Session {
     } catch (error) {
       connection.destroy();
       if (isObject(error) && error['code'] === 'HANDSHAKE_NO_SSL_SUPPORT') return Session.open(target, login, false);
+      throw error;
+    }
+  }
+
+  /** Like `open`. The session can write nothing, and is free of the settings of development that would cut or cancel its results. */
+  static async openToRead(target: Target, login: Login): Promise<Session> {
+    const session = await Session.open(target, login);
+    try {
+      for (const statement of forReading) await session.rows(statement);
+      return session;
+    } catch (error) {
+      session.close();
       throw error;
     }
   }

@@ -101,7 +101,7 @@ async function dumpOnce(
     write(Buffer.from(Buffer.concat(chunks).toString('latin1').replace(otherPlaces, ''), 'latin1'));
   };
   await writeSchema('--skip-triggers', '--routines');
-  await writeRows(reader, access, databases, tables, write);
+  await writeRows(reader, databases, tables, write);
   // The load of the rows must not fire a trigger.
   await writeSchema('--no-create-info', '--no-create-db', '--triggers', '--events');
   return { tables, brokenViews };

@@ -22,8 +22,6 @@ export interface Source {
 const neededRights = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
 /** Their tables are on other servers. */
 export const remoteEngines = /^(?:FEDERATED|CONNECT|SPIDER|SPHINX|S3|NDB\w*)$/i;
-/** The largest value of sql_select_limit. */
-const noLimit = 2n ** 64n - 1n;
 
 /** The error is a reason with its remedy. */
 export async function chooseSource(access: MysqlAccess, logins: Logins): Promise<Result<Source, string>> {
@@ -32,7 +30,6 @@ export async function chooseSource(access: MysqlAccess, logins: Logins): Promise
   const ofFiles = [...logins.ofUrls, ...logins.ofSettings].map(({ database }) => database).filter(Boolean);
   const [seen, chosen] = [new Set<string>(), new Set<string>()];
   for (const session of access.ofProject) {
-    await prepare(session, access);
     const own = (await session.column('SHOW DATABASES')).filter((name) => !systemDatabases.includes(name));
     // Applications use siblings of the database in their URL, but root sees the databases of all projects.
     const seesAll = rightsOn(await session.column('SHOW GRANTS'), null).has('SELECT');
@@ -73,13 +70,6 @@ export async function chooseSource(access: MysqlAccess, logins: Logins): Promise
   });
 }
 
-/** Frees a session from the settings of development that would cut or cancel its results, and lets it write nothing. */
-export async function prepare(session: Session, { isMariadb }: MysqlAccess): Promise<void> {
-  await session.rows(`SET sql_mode = '', lock_wait_timeout = 5, time_zone = '+00:00', sql_select_limit = ${noLimit}, sql_big_selects = 1,
-    sql_quote_show_create = 1, autocommit = 1, ${isMariadb ? 'max_statement_time' : 'max_execution_time'} = 0`);
-  await session.rows('SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY');
-}
-
 /** The databases of one reader are one consistent state, so the readers of others come first. */
 async function readerOf(
   access: MysqlAccess,
@@ -89,7 +79,6 @@ async function readerOf(
   let failure: string | null = null;
   for (const sessions of [async () => new Set([...preferred, ...access.ofProject]), access.ofDefaults])
     for (const session of await sessions()) {
-      await prepare(session, access);
       const held = rightsOn(await session.column('SHOW GRANTS'), name);
       const lacking = neededRights.filter((right) => !held.has(right));
       const [hidden] = await session.column(
