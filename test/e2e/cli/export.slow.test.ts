@@ -266,7 +266,7 @@ describe('clusterctl export', () => {
   it('says what to do about a folder that cannot be written to', async () => {
     write('Procfile', 'web: true\n');
     const { code, stderr } = await run('export', 'systemd', 'Procfile/out');
-    expect([code, stderr]).toEqual([1, expect.stringContaining(': not a directory)')]);
+    expect([code, stderr]).toEqual([1, expect.stringContaining('Procfile: file exists)')]);
   });
 
   it('reads no more than the start of large files in the folder', async () => {

@@ -32,6 +32,7 @@ export class ListeningPorts {
   readonly #postponed = new Map<string, readonly number[]>();
   /** The texts whose first execution has been repeated. */
   readonly #repeated = new Set<string>();
+  readonly #late = new Set<SupervisedProcess>();
   readonly #clock: Clock;
   readonly #warn: (text: string) => void;
 
@@ -179,18 +180,29 @@ export class ListeningPorts {
     let silentMs = this.#clock.monotonicMs();
     await this.#poll(async () => {
       if (assigned !== null && (await system.listening([assigned])).length > 0) return true;
-      if (assigned !== null && usesPort(process.spec)) return !this.#isStarting(process);
+      if (assigned !== null && usesPort(process.spec)) return this.#hasHadItsTime(process);
       await observer.ports.scan();
       const [chosen] = this.#listeningPortsOf(name);
       if (chosen === undefined) {
         silentMs = this.#clock.monotonicMs();
-        return !this.#isStarting(process);
+        return this.#hasHadItsTime(process);
       }
       if (assigned !== null && this.#clock.monotonicMs() - silentMs < otherPortMs) return false;
       port = chosen;
       return true;
     });
     return port;
+  }
+
+  /** Call this for a process that does not listen. Warns once if it still runs, because a refused connection would not show the cause. */
+  #hasHadItsTime(process: SupervisedProcess): boolean {
+    if (this.#isStarting(process)) return false;
+    if (!process.isDown && !this.#late.has(process))
+      this.#warn(
+        `${process.spec.name} does not listen after ${formatMs(this.#startMaxMs)}: if it is still starting, raise cluster.readyWithin in a scenario, which chaos init --action writes`,
+      );
+    this.#late.add(process);
+    return true;
   }
 
   #isStarting({ isDown, startedAt }: SupervisedProcess): boolean {

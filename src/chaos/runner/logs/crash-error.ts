@@ -15,6 +15,10 @@ const framePath =
   /File "(.*)", line \d|(?:\(|\b(?:at|from) (?:async )?(?![^(]*\(.*:\d)|^\t(?!at |from ))(?:file:\/\/)?([^()]+?):\d/;
 /** The runtime's own modules, and the folders into which package managers install. */
 const foreignPath = /^(?:node:|<)|(?:^|\/)(?:node_modules|site-packages|dist-packages|vendor)\//;
+/** A frame of the JVM has no path. That of a library ends with its jar, if the logger tells, and that of the JDK begins with its module. */
+const foreignJvmFrame = /\[[^\]]*\.jar\b|\bat (?:java|jdk)\.[\w.]+\//;
+/** The last line of a crash of Node. */
+const nodeVersion = /^Node\.js v\d/;
 /** Two frames of one trace have at most this many lines between them: a function, or source code with carets. */
 const frameGapMax = 2;
 
@@ -25,7 +29,7 @@ export const errorWord =
 export function crashErrorOf(lines: readonly string[]): string | undefined {
   const nearEnd = (pattern: RegExp) =>
     lines.findLastIndex((line, at) => at >= lines.length - trailerLinesMax && pattern.test(line));
-  const node = nearEnd(/^Node\.js v\d/);
+  const node = nearEnd(nodeVersion);
   if (node >= 0) return nodeErrorOf(lines.slice(0, node));
   if (nearEnd(goFrame) >= 0) return lines.findLast((line) => /^(?:panic|fatal error): /.test(line));
   const rust = nearEnd(/^thread .* panicked at .*:$/);
@@ -65,13 +69,19 @@ export function projectFrameOf(lines: readonly string[], project: string): strin
       const [, quoted, plain] = framePath.exec(frame) ?? [];
       const path = quoted ?? plain ?? '<unknown>';
       const isOwn = !path.startsWith('/') || isWithin(project, path);
-      return isOwn && !foreignPath.test(path.startsWith('/') ? path.slice(project.length) : path);
+      return (
+        isOwn &&
+        !foreignJvmFrame.test(frame) &&
+        !foreignPath.test(path.startsWith('/') ? path.slice(project.length) : path)
+      );
     });
 }
 
 /** Returns the lines up to the end of their last trace, as if the program had ended there. Empty without a trace. */
 export function untilLastTrace(lines: readonly string[]): readonly string[] {
   const last = lines.findLastIndex((line) => [goFrame, pythonFrame, indentedFrame].some((frame) => frame.test(line)));
+  const nodeEnd = lines.findLastIndex((line) => nodeVersion.test(line));
+  if (last >= 0 && nodeEnd > last) return lines.slice(0, nodeEnd + 1);
   if (!pythonFrame.test(lines[last] ?? '')) return lines.slice(0, last + 1);
   // Python prints the exception below its trace.
   return lines.slice(0, lines.findIndex((line, at) => at > last && isUnindented(line)) + 1);

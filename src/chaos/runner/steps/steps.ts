@@ -186,7 +186,7 @@ export class StepRunner {
     if (healed?.ok === false) return healed;
     for (const id of this.#faults.unhealed) this.#context.faults.keep(id);
     // A fault that could not be healed would never end.
-    if (healed !== undefined) await Promise.all(this.#lasting);
+    if (healed !== null) await Promise.all(this.#lasting);
     return ok(undefined);
   }
 

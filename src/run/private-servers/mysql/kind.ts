@@ -45,7 +45,7 @@ export const mysql: ServerKind = {
     }),
     signsOfMiss: () => [],
     remedy:
-      'remove the socket and the port from its settings, so that it takes MYSQL_UNIX_PORT or MYSQL_TCP_PORT, or let it take its address from a variable',
+      'let it take its address from a variable; a driver in C also follows MYSQL_UNIX_PORT and MYSQL_TCP_PORT if its settings have no socket or port',
   },
   load: () => import('./server.ts'),
 };
