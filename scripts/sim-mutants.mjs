@@ -20,9 +20,6 @@ const usage = `Usage: npm run sim:mutants -- [NAME…] [--seeds N] [--from S] [-
   --known        begin with the seed that killed each of them before, and then with seeds of the same kind
   --record       write the killing seeds to test/simulator/mutants/killed.tsv`;
 
-/** V8 optimizes later than usual, because most runs have so few seeds that it does not pay. */
-const nodeFlags = ['--interrupt-budget=400000'];
-
 const root = fileURLToPath(new URL('..', import.meta.url));
 const killedFile = join(root, 'test', 'simulator', 'mutants', 'killed.tsv');
 const folder = join(root, 'dist', 'sim');
@@ -192,7 +189,7 @@ async function firstFailure(bundle, from, seeds, members, mode) {
   const args = ['--until-fail', '--jobs', '1', '--seeds', seeds, '--from', from, '--members', members].map(String);
   if (mode !== 'quick') args.push(`--${mode}`);
   const how = { members, mode };
-  const { exitCode, all, shortMessage } = await execa(process.execPath, [...nodeFlags, bundle, ...args], {
+  const { exitCode, all, shortMessage } = await execa(process.execPath, [bundle, ...args], {
     stdin: 'ignore',
     all: true,
     reject: false,

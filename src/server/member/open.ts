@@ -68,7 +68,12 @@ export async function openMember(
     const locked = await opening;
     if (!locked.ok) return locked;
   }
-  const log = await openLog(config, from.disk, logger, walOptions, peers);
+  // This throws if a member that is an object is stopped while it waits for its peers. Its process lives on.
+  const log = await openLog(config, from.disk, logger, walOptions, peers).catch(async (error: unknown) => {
+    const opened = await opening;
+    if (opened.ok) await opened.value.close();
+    throw error;
+  });
   const database = await opening;
   if (!log.ok || !database.ok) {
     if (log.ok) await log.value.wal.close();

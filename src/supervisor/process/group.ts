@@ -291,13 +291,25 @@ export class ProcessGroup {
 
   /** Sends a signal to all processes of the group at once. */
   signal(signal: Signal): void {
+    const own = signal === 'SIGKILL' ? this.#groupOfProgram() : null;
     this.#send(signal);
+    if (own !== null) trySignal(-own, signal);
     if (signal === 'SIGKILL') {
       this.#stop?.signal(signal);
       this.#daemonStop?.close('killed');
-      if (!this.strayPolicy.areKept()) this.#endStrays(this.#livingOutsiders(), signal);
+      if (!this.strayPolicy.areKept())
+        this.#endStrays(
+          this.#livingOutsiders().filter((pid) => this.#parts.get(pid)?.groupId !== own),
+          signal,
+        );
     }
     this.resume(); // a suspended process reacts to no signal but SIGKILL
+  }
+
+  /** Returns the group that the program behind the shell has made for itself, or null. It has not detached: the shell waits for it. */
+  #groupOfProgram(): number | null {
+    const pid = this.hasOneChild && this.#daemon === null && !this.#isGone ? this.programPid : this.id;
+    return pid !== this.id && groupExists(pid) ? pid : null;
   }
 
   /** Sends a signal to the daemon or the leader alone, or to the program behind a leader that is a shell. */

@@ -40,7 +40,7 @@ export function pipesIdIn(link: string): string | null {
 
 /**
  * Whether a process gets pipes. Members of generated clusters open no path of their output, and start sooner with what Node makes. Programs
- * on Node never wait for a full pipe, and lose what it has not taken when they call process.exit(). A socket takes three times as much.
+ * on Node never wait for a full pipe, and lose what it has not taken when they call process.exit(). A socket takes twice as much.
  * Other programs wait, and lose nothing.
  */
 export function needsPipes(spec: Program): boolean {

@@ -74,7 +74,9 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
     if (followsOutsider(members)) return { text: `${share}: the leader is outside this run`, style: 'dim' };
     if (count < needed && isMembershipUnknown(members))
       return { text: `Membership unknown, ${share}: writes may work`, style: 'warn' };
-    if (count < needed) return { text: `No quorum, ${share}: writes time out`, style: 'bad' };
+    // A member that is down or stopping refuses its clients at once.
+    const isRefused = voters.every(({ state }) => state !== 'running' && state !== 'paused');
+    if (count < needed) return { text: `No quorum, ${share}: writes ${isRefused ? 'fail' : 'time out'}`, style: 'bad' };
     if (voters.every(({ member }) => member.role === null))
       return { text: 'No member has reported its role', style: 'warn' };
     // A write waits for the next leader, unless its member has already forwarded it to the last one.

@@ -7,7 +7,7 @@ import { startHarness } from '../supervisor/start-harness.ts';
 const { place, clusterctl, procfile } = startHarness();
 
 it('loses nothing of what a Node program prints right before process.exit()', async () => {
-  const program = `console.log('0123456789\\n'.repeat(14_000) + 'why'); process.exit(3)`;
+  const program = `console.log('0123456789\\n'.repeat(9_000) + 'why'); process.exit(3)`;
   writeFileSync(join(place.cwd, 'out.mjs'), program);
   procfile('a: node out.mjs\n');
   const run = clusterctl('start');

@@ -71,3 +71,17 @@ it('a stop shows the exit of the program, and not that of its shell', async () =
   );
   expect(await succeed('clusterctl logs web')).toContain('exited with code 3');
 });
+
+it('a kill reaches a program with a session of its own, also with keepDetached', async () => {
+  const { write, succeed, valueAt } = project();
+  write(
+    'server.pl',
+    `use POSIX; POSIX::setsid(); open my $file, '>', 'seen'; print $file "$$\\n"; close $file; sleep 1000`,
+  );
+  write('Procfile', 'web: perl server.pl $PORT\nother: sleep 1000');
+  write('clusterctl.yaml', 'defaults: { keepDetached: true }');
+  await succeed('clusterctl start --detach --base-port auto');
+  const pid = Number(await valueAt(1));
+  await succeed('clusterctl fault kill web');
+  await expect.poll(() => isRunning(pid), { timeout: 10_000 }).toBe(false);
+});
