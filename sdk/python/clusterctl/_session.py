@@ -49,7 +49,7 @@ class Session:
                 reply = json.loads(replies.readline())
                 self._has_unread_reply = False
                 return {**reply, "qualifiers": missed + reply.get("qualifiers", [])}
-            except (BrokenPipeError, ValueError):
+            except BrokenPipeError, ValueError:
                 self._end()
                 raise ClusterError(f"{self._program} session gave no answer: see its standard error") from None
 

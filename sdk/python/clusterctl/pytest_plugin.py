@@ -73,7 +73,7 @@ class _QualifierSummary:
         qualifier_listeners.remove(self._note)
 
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_runtest_makereport(self) -> Generator[None, Any, None]:
+    def pytest_runtest_makereport(self) -> Generator[None, Any]:
         report = (yield).get_result()
         if report.when == "teardown" and self._unreported:
             report.clusterctl_qualifiers, self._unreported = list(dict.fromkeys(self._unreported)), []
@@ -92,7 +92,7 @@ class _QualifierSummary:
 
 # The newer `wrapper=True` would break every test run in an environment with an older pytest.
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any]:
     """Adds the summary of each cluster among a test's fixtures to the report of the test's failure."""
     report = (yield).get_result()
     if not report.failed or report.when == "teardown":

@@ -57,6 +57,11 @@ it('counts a stopping member for the quorum, but not as connected', () => {
   expect(output(stopping({ role: null }))).toBe('No leader, 2 of 3 connected: writes may fail');
 });
 
+it('says that writes fail if no member runs', () => {
+  const processes = [0, 1, 2].map((index) => facts(index, { state: 'stopped' }));
+  expect(output({ ...calm, processes })).toBe('No quorum, 0 of 3 connected: writes fail');
+});
+
 it('says that writes time out without a quorum, even if a member still believes that it leads', () => {
   const paused = (index: number) => facts(index, { state: 'paused' });
   expect(output({ ...calm, processes: [leader, paused(1), paused(2)] })).toBe(
