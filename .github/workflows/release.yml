@@ -34,6 +34,9 @@ jobs:
       - name: Check that the tag names the package's version
         if: github.ref_type == 'tag'
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.15'
       # Go builds nfpm, which makes the packages.
       - uses: actions/setup-go@v7
         if: runner.os == 'Linux'

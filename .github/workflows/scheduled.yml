@@ -44,6 +44,9 @@ jobs:
         with:
           go-version: stable
           cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.15'
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
