@@ -1,5 +1,7 @@
 /** Ordinary Docker commands have the same results in an entry as in a shell. docs/spec/containers.md lists the differences. */
+
 import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { describe, it, type TestContext } from 'vitest';
 import { dockerProjects } from './docker-project.ts';
 
@@ -114,7 +116,7 @@ async function resultOf(test: TestContext, compose: string, row: Row, isEntry: b
     Procfile: 'task: sh command.sh',
     buildx,
   });
-  const variables = `export PROJECT=$PWD DOCKER_CONFIG=$PWD/config PATH=$PWD/bin:${clients}:/usr/bin:/bin`;
+  const variables = `export PROJECT=$PWD DOCKER_CONFIG=$PWD/config PATH=$PWD/bin:${clients}:${dirname(process.execPath)}:/usr/bin:/bin`;
   const shell = (line: string) => project.shell(`export CLUSTERCTL_NODE='${process.execPath}'; ${variables}; ${line}`);
   await shell(
     `mkdir -p bin config/cli-plugins && install buildx config/cli-plugins/docker-buildx && ln -s ${compose} bin/ && ln -s ${compose} config/cli-plugins/`,

@@ -4,7 +4,7 @@
  */
 import { chmodSync, cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../support/ports.ts';
@@ -58,7 +58,13 @@ worker: while :; do redis-cli --cacert ../tls.crt -u "$REDIS_URL" -r -1 -i 0.05 
 processes: { web: { dependsOn: [db] }, worker: { dependsOn: [cache] } }`,
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
-    const env = { PATH: '/usr/bin:/bin', HOME: cwd, XDG_RUNTIME_DIR: cwd, CLUSTERCTL_TAP: tap, ...variables };
+    const env = {
+      PATH: `${dirname(process.execPath)}:/usr/bin:/bin`,
+      HOME: cwd,
+      XDG_RUNTIME_DIR: cwd,
+      CLUSTERCTL_TAP: tap,
+      ...variables,
+    };
     const asUser = execa({ ...runUser, cwd, env, extendEnv: false });
     const clusterctl = async (line: string) =>
       (await asUser`${root}/node ${root}/dist/clusterctl.js ${line.split(' ')}`).stdout;

@@ -1,5 +1,7 @@
 /** The projects that the generators of Rails and Django write, tested beside `start` by an ordinary user. */
+
 import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../support/ports.ts';
 import { UserRuns } from '../../support/user-runs.ts';
@@ -13,7 +15,7 @@ const skipped = 'bundle git javascript webpack-install sprockets spring listen b
 describe.skipIf(!hasPrograms)('beside start (needs Rails, Django and Redis)', { timeout: 300_000 }, () => {
   const runs = new UserRuns();
   afterAll(() => runs.remove());
-  const env = { PATH: `${runs.home}/bin:/usr/bin:${process.env['PATH']}` };
+  const env = { PATH: `${runs.home}/bin:${dirname(process.execPath)}:/usr/bin:${process.env['PATH']}` };
 
   /** Resolves to the output of `check.sh` in a test with the tap, in one without it, and then in development. */
   async function check(run: ReturnType<UserRuns['open']>, data: string): Promise<readonly string[]> {
