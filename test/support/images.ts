@@ -34,6 +34,8 @@ export async function importImage(
       const { stdout } = await execa('ldd', [pathOf(program)], { reject: false });
       for (const library of stdout.match(/\/\S+/g) ?? []) cpSync(realpathSync(library), join(root, library));
     }
+    // Without its cache, the loader would miss the libraries that are outside its own folders.
+    cpSync('/etc/ld.so.cache', join(root, 'etc/ld.so.cache'));
     const flags = ['ENV PATH=/usr/local/bin:/bin', ...changes].map((change) => `--change=${change}`);
     await execa('tar', ['-cC', root, '.'], { buffer: false }).pipe('docker', ['import', ...flags, '-', name]);
   } finally {

@@ -1,6 +1,6 @@
 module use-clientv3
 
-go 1.24
+go 1.27
 
 require (
 	go.etcd.io/etcd/api/v3 v3.6.5

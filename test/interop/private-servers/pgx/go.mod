@@ -1,6 +1,6 @@
 module pgx
 
-go 1.23.0
+go 1.27
 
 require github.com/jackc/pgx/v5 v5.7.6
 
