@@ -46,7 +46,9 @@ jobs:
           cache: false
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.15'
+          python-version: |
+            3.14
+            3.15
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

@@ -25,14 +25,17 @@ export interface ClientProgram {
 
 const here = import.meta.dirname;
 
+/** The Python of the client programs. It is older than that of the SDK because etcd-client-py has no wheel for 3.15. */
+const interpreter = `python${readFileSync(join(here, 'python/.python-version'), 'utf8').trim()}`;
+
 function python(name: string, file: string): ClientProgram {
   return {
     name,
-    files: [`python/${file}.txt`],
+    files: [`python/${file}.txt`, 'python/.python-version'],
     // The lists are complete, so pip need not look for dependencies.
-    install: `python3 -m pip install --quiet --no-deps --target . --requirement ${file}.txt`,
+    install: `${interpreter} -m pip install --quiet --no-deps --target . --requirement ${file}.txt`,
     program: (folder) => ({
-      command: ['python3', join(here, 'python', `use_${file}.py`)],
+      command: [interpreter, join(here, 'python', `use_${file}.py`)],
       env: { PYTHONPATH: folder, PYTHONDONTWRITEBYTECODE: '1' },
     }),
   };
