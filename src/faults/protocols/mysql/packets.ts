@@ -48,6 +48,11 @@ export function packetOf(sequence: number, body: string): Buffer {
   return Buffer.concat([header, Buffer.from(body, 'latin1')]);
 }
 
+/** `text` begins with the SQL state, as in `#HY000`, unless the error takes the place of the greeting. */
+export function errorPacket(sequence: number, code: number, text: string): Buffer {
+  return packetOf(sequence, Buffer.from([0xff, code & 0xff, code >> 8, ...Buffer.from(text)]).toString('latin1'));
+}
+
 export interface Packet {
   /** Includes the header. */
   readonly head: Buffer;

@@ -14,6 +14,7 @@ import {
   capability,
   capabilityOffsets,
   command,
+  errorPacket,
   fullPacketBytes,
   headerBytes,
   lastStatementId,
@@ -234,8 +235,7 @@ export class ReplicaFilter implements ReadOnlyFilter {
   #readOnlyError(packet: Buffer): Buffer {
     const message = `The ${this.#product} server is running with the --read-only option so it cannot execute this statement`;
     this.#hooks.onError(`${message} (error ${readOnlyServerError})`);
-    const code = String.fromCharCode(readOnlyServerError & 0xff, readOnlyServerError >> 8);
-    return packetOf(packet.readUInt8(headerBytes - 1), `\xff${code}#HY000${message}`);
+    return errorPacket(packet.readUInt8(headerBytes - 1), readOnlyServerError, `#HY000${message}`);
   }
 
   #giveUp(obstacle: 'unreadable' | 'compressed' = 'unreadable'): FrameHandling {

@@ -1,6 +1,6 @@
 /** The frontend of a private MySQL or MariaDB. The copy has development's accounts and judges each login itself, so the bytes only pass through. */
 import { join } from 'node:path';
-import { packetOf } from '../../../faults/protocols/mysql/packets.ts';
+import { errorPacket } from '../../../faults/protocols/mysql/packets.ts';
 import type { Target } from '../../../supervisor/ports/quiet-check.ts';
 import type { Client, FrontendServer, RunningServer } from '../kind.ts';
 import { connectTo, splice } from '../sockets.ts';
@@ -18,7 +18,8 @@ export function frontendOf(server: FrontendServer): (client: Client) => Promise<
   let warm: Promise<unknown> | null = null;
   return async (client) => {
     const { socket } = client;
-    const refuse = (text: string): void => void socket.end(errorPacket(`clusterctl: ${text}`), () => socket.destroy());
+    const refuse = (text: string): void =>
+      void socket.end(errorPacket(0, unknownError, `clusterctl: ${text}`), () => socket.destroy());
     // A client's login is not read, but the server is now known to be in use.
     server.observe({ user: '', password: '', database: accountsDatabase });
     const started = await server.start();
@@ -41,12 +42,4 @@ export function frontendOf(server: FrontendServer): (client: Client) => Promise<
 function targetOf({ address, folder, dump }: RunningServer, prefersSocket: boolean): Target {
   const usesSocket = dump.hasOnlySocket === true || (prefersSocket && dump.template.place.type === 'installation');
   return usesSocket ? { path: join(folder, socketName) } : address;
-}
-
-/** It takes the place of the greeting. */
-function errorPacket(text: string): Buffer {
-  return packetOf(
-    0,
-    `\xff${String.fromCharCode(unknownError & 0xff, unknownError >> 8)}${Buffer.from(text).toString('latin1')}`,
-  );
 }
