@@ -5,6 +5,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { noticeText } from '../../src/base/notice.ts';
 import type { RunOptions } from '../../src/run/options.ts';
 import { unusedLineWarnings } from '../../src/run/read-env.ts';
+import { unsetVariables } from '../../src/run/unset-variables.ts';
 import { parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
 import type { EnvRules } from '../../src/supervisor/env-file/rules.ts';
 import { enterProject, envOf, planned } from './env-project.ts';
@@ -152,6 +153,8 @@ describe('a generated secret without quotes', () => {
     fc
       .tuple(fc.constantFrom('$argon2id', '$argon2i', 'argon2$argon2id'), base64(22), base64(43))
       .map(([id, salt, hash]) => `${id}$v=19$m=65536,t=3,p=4$${salt}$${hash}`),
+    random(`${alphanumeric}./`, 31).map((hash) => `$P$${hash}`),
+    random(`${alphanumeric}./`, 52).map((hash) => `$S$${hash}`),
   );
   const djangoKeys = random('abcdefghijklmnopqrstuvwxyz0123456789!@#$%^&*(-_=+)', 50);
   const read = (secret: string) => {
@@ -178,6 +181,35 @@ describe('a generated secret without quotes', () => {
       expect(found).toMatchObject(found?.errorIfUsed ? { errorIfUsed: { line: 2 } } : { value });
     });
     await fc.assert(property, { numRuns: 3_000 });
+  });
+
+  it.for(['ab$PORT_z9x', 'ab$CLUSTERCTL_a-b', String.raw`a\\b$PORT_z$PORT_y`])(
+    'arrives unchanged, without a warning, if it looks like a variable of the run: %s',
+    async (value) => {
+      const { env } = await started({ '.env': `V=${value}` });
+      expect([env?.['V'], unsetVariables('', { V: read(value)?.template ?? '' }, {})]).toEqual([value, []]);
+    },
+  );
+
+  it.for<EnvRules>(['goreman', 'foreman', 'overmind', 'compose'])(
+    'keeps an unset variable of the run as it is written, by the rules of %s',
+    async (envRules) => {
+      const { env } = await started({ '.env': 'V=ab$PORT_Z9X-${PORT_Y}z' }, { envRules });
+      expect(env?.['V']).toBe('ab$PORT_Z9X-${PORT_Y}z');
+    },
+  );
+
+  it.for<EnvRules>(['goreman', 'overmind', 'compose'])(
+    'does not join $PORT with the value after it, by the rules of %s',
+    async (envRules) => {
+      const { env } = await started({ '.env': 'A=a\nV=$PORT$A\nP=$PORT\nW=${P}b' }, { envRules });
+      expect(env).toMatchObject({ V: `${env?.['PORT']}a`, W: `${env?.['PORT']}b` });
+    },
+  );
+
+  it('does not join $PORT with the value that a setting extends', async () => {
+    const { env } = await started({ '.env': 'V=a', 'clusterctl.yaml': 'processes: { web: { env: { V: $PORT$V } } }' });
+    expect(env?.['V']).toBe(`${env?.['PORT']}a`);
   });
 });
 

@@ -156,7 +156,7 @@ export class ComposeParser {
 
 /** In a password such as pa$sword, the name is a part of the secret. So only braces or capitals show a name. */
 function dropped(key: string, { name, isBraced, isWholeValue }: UnsetReference): Defect {
-  const written = isBraced ? mentionOf(name) : `$${name}`;
+  const written = mentionOf(name, isBraced);
   const shown = isBraced || name === name.toUpperCase() ? written.slice(0, nameShownMax) : 'a name after a $';
   return {
     code: isWholeValue ? 'empty' : 'vanished',

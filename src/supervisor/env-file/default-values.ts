@@ -20,8 +20,10 @@ const loginVariable =
   /^(?:USER|USERNAME|LOGNAME|UID|GID|HOME|SHELL|PATH|PWD|OLDPWD|SHLVL|HOSTNAME|MAIL|TERM|TMPDIR|DISPLAY|LANG|LANGUAGE|LC_\w+)$/;
 /** A password hash in crypt's format: a scheme such as `$2b` or `$argon2id`, and at least two fields. */
 const passwordHash = /\$\$?(?:\d\w*|argon2\w*|scrypt|pbkdf2[\w-]*|apr1|g?y(?=\$j))(?:\$[\w./+=-]+(?:,\w+=\w+)*){2,}/;
+/** The hashes of WordPress, phpBB and Drupal, which have one field of a fixed length. */
+const phpassHash = /\$(?:[PH]\$[\w./]{31}|S\$[\w./]{52})/;
 /** What has only literal dollar signs: a hash, `$$`, and the shell's `_`, which is the path of the last program. */
-const literal = String.raw`${passwordHash.source}|\$\$|\$_(?!\w)|\$\{_\}`;
+const literal = String.raw`${passwordHash.source}|${phpassHash.source}|\$\$|\$_(?!\w)|\$\{_\}`;
 const tokens = {
   quoted: new RegExp(String.raw`(${literal})|\\.|\$[({]`, 'gs'),
   unquoted: new RegExp(String.raw`(${literal})|\\\$|\$[({]`, 'g'),

@@ -121,8 +121,10 @@ export class Interpolation {
   }
 
   /** Each process decides for itself. A run warns of a required variable that the run cannot fill in. */
-  #deferred({ name, operator, word, isWholeValue }: Reference, depth: number): Result<string, Defect> {
-    if (operator === '' || operator.endsWith('?')) return ok(mentionOf(name));
+  #deferred({ name, isBraced, operator, word, isWholeValue }: Reference, depth: number): Result<string, Defect> {
+    if (!isBraced && this.#staysText(name, this.#key))
+      return ok(choice({ name, unset: protect(`$${name}`), empty: '', set: mentionOf(name) }));
+    if (operator === '' || operator.endsWith('?')) return ok(mentionOf(name, isBraced));
     const other = this.#template(word, depth + 1, isWholeValue);
     if (!other.ok) return other;
     const unset = operator.endsWith('-') ? other.value : '';

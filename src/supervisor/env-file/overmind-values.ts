@@ -3,7 +3,9 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { nameShownMax, valuesLengthMax } from './draft.ts';
 import type { Expanded, ValueRules } from './goreman.ts';
 import type { Assignment, Defect, IsDeferred, Surroundings } from './model.ts';
-import { mentionOf, protect } from './template.ts';
+import { joinTemplates, mentionOf, protect } from './template.ts';
+
+const token = /(\\\$|\$(?:\{[A-Z0-9_]+\}|[A-Z0-9_]+)?)/;
 
 export class OvermindValues implements ValueRules {
   readonly #variables: EnvironmentVariables;
@@ -25,13 +27,14 @@ export class OvermindValues implements ValueRules {
     const sources = new Set<string>();
     let warning: Defect | undefined;
     const value = isQuoted ? unescaped(text) : text;
-    const template = value.replace(/\\\$|\$(?:\{([A-Z0-9_]+)\}|([A-Z0-9_]+))?/g, (all: string, braced, bare) => {
-      const name: string | undefined = braced ?? bare;
-      if (name === undefined) return protect('$');
+    const parts = value.split(token).map((all, at) => {
+      if (at % 2 === 0) return all;
+      const name = all.replace(/\W/g, '');
+      if (name === '') return protect('$');
       const assigned = earlierLines.get(name);
       const outer = this.#variables[name];
       const found = assigned === undefined ? outer && protect(outer) : (assigned.template ?? protect(assigned.value));
-      if (found === undefined && this.#isDeferred(name, key)) return mentionOf(name);
+      if (found === undefined && this.#isDeferred(name, key)) return mentionOf(name, all.endsWith('}'));
       if (found === undefined)
         warning ??= {
           code: all === value ? 'empty' : 'vanished',
@@ -43,7 +46,7 @@ export class OvermindValues implements ValueRules {
       this.#length += known.length;
       return known;
     });
-    return { template, sources, warning };
+    return { template: joinTemplates(parts), sources, warning };
   }
 }
 

@@ -26,6 +26,8 @@ const syntax = { escape: 'backslash' } as const;
  * in base64, which hides their dollar signs and their own choices.
  */
 const choicePattern = /(\0\w+(?:,[\w-]*){3}\0)/;
+/** A literal dollar sign, or a mention. */
+const tokenPattern = /(\\\$|\$\w+|\$\{\w+\})/;
 
 /** Whether this is a name that clusterctl gives a value: PORT, a named port, or `CLUSTERCTL_…`. */
 export function isOurs(name: string): boolean {
@@ -42,9 +44,9 @@ export function templateOf(value: string, isFilled: (name: string) => boolean): 
   return value.replace(/\\\$\{?(\w*)/g, (whole, name) => (isFilled(name) ? whole : `\\${whole}`));
 }
 
-/** Returns the template that stands for a variable. */
-export function mentionOf(name: string): string {
-  return `\${${name}}`;
+/** Returns the template that stands for a variable. If that gets no value, the text is the mention as it is written here. */
+export function mentionOf(name: string, isBraced = true): string {
+  return isBraced ? `\${${name}}` : `$${name}`;
 }
 
 /** Returns the template that stands for a choice. */
@@ -52,12 +54,18 @@ export function choice({ name, unset, empty, set }: Choice): string {
   return `\0${[name, ...[unset, empty, set].map((branch) => Buffer.from(branch).toString('base64url'))].join()}\0`;
 }
 
-/** Joins templates. A mention after a backslash becomes a choice, so that the backslash cannot escape the mention. */
+/**
+ * Joins templates. A mention becomes a choice where its neighbour would change it: after a backslash, and before a word if it has no
+ * braces, as `$PORT` before `a`.
+ */
 export function joinTemplates(templates: readonly string[]): string {
   const parts = templates.filter((part) => part !== '');
-  const guarded = (part: string) =>
-    part.replace(/^\$\{(\w+)\}/, (mention, name) => choice({ name, unset: mention, empty: '', set: mention }));
-  return parts.map((part, at) => (parts[at - 1]?.endsWith('\\') ? guarded(part) : part)).join('');
+  const guarded = (mention: string): string =>
+    choice({ name: mention.replace(/\W/g, ''), unset: mention, empty: '', set: mention });
+  return parts
+    .map((part, at) => (parts[at - 1]?.endsWith('\\') ? part.replace(/^\$(?:\{\w+\}|[A-Za-z_]\w*)/, guarded) : part))
+    .map((part, at) => (/^\w/.test(parts[at + 1] ?? '') ? part.replace(/(?<!\\)\$[A-Za-z_]\w*$/, guarded) : part))
+    .join('');
 }
 
 /** Returns the text of a template. Unresolved references stay verbatim, and the variable of a choice counts as unset. */
@@ -110,10 +118,12 @@ function replaced(template: string, find: Find): string {
     return found === null ? '' : found;
   };
   const parts = partsOf(template).map((part) => {
-    if (typeof part === 'string') return expand(part, scope, syntax);
+    if (typeof part === 'string')
+      return joinTemplates(part.split(tokenPattern).map((one) => expand(one, scope, syntax)));
     const { name, unset, empty, set } = part;
     const found = find(name);
-    if (found !== undefined && found !== mentionOf(name)) return replaced(branchOf(part, found), find);
+    const isKnown = found !== undefined && found !== mentionOf(name) && found !== mentionOf(name, false);
+    if (isKnown) return replaced(branchOf(part, found), find);
     return choice({ name, unset: replaced(unset, find), empty: replaced(empty, find), set: replaced(set, find) });
   });
   return joinTemplates(parts);

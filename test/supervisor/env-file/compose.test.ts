@@ -55,7 +55,7 @@ it.each([
 });
 
 it.each([
-  ['A=x:$PORT', 'x:${PORT}', 'x:5000'],
+  ['A=x:$PORT', 'x:$PORT', 'x:5000'],
   ['A=\\${PORT}\\${PORT:-1}', '\\${PORT}\\1', '\\5000\\5000'],
   ['A=${PORT:-3000} ${PORT:+on $SET} ${PORT_EMPTY:-a}${PORT_EMPTY-b}', '3000  ab', '5000 on set a'],
   ['A=${UNSET:-${CLUSTERCTL_PORT_DB:-${PORT:-$$1}}}', '$1', '5000'],
