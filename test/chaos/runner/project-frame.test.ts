@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { crashErrorOf, projectFrameOf, untilLastTrace } from '../../../src/chaos/runner/logs/crash-error.ts';
 
 it('quotes the error of an event that Node has thrown, and not where it was emitted', () => {
@@ -25,4 +25,33 @@ it("takes no frame of a jar or of the JDK for the project's", () => {
     own,
   ];
   expect(projectFrameOf(log, '/shop')).toBe(own);
+});
+
+describe('a trace of Python 3.13 or later', () => {
+  const own = '  File "/shop/worker.py", line 4, in <module>';
+  const library = `  File "/shop/venv/lib/python3.15/site-packages/redis/client.py", line 980, in <lambda>
+    lambda: self._send_command_parse_response(
+            ~~~~~~~~~~~~~~~~~~~~~~~~~~~~~~~~~^
+        conn, command_name, *args, **options
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+    ),
+    ^`;
+  const traceOf = (frames: readonly string[], error = 'OSError: reset') =>
+    ['Traceback (most recent call last):', ...frames, error].join('\n').split('\n');
+
+  it('has the frame of the project above a statement of several lines', () => {
+    expect(projectFrameOf(traceOf([own, '    job()', library, library]), '/shop')).toBe(own);
+  });
+
+  it('has its exception below such a statement, with a message of several lines', () => {
+    const lines = traceOf([own, library], 'OSError: reset\n  a\n  b\n  c\n  d');
+    expect(crashErrorOf(lines)).toBe('OSError: reset');
+  });
+
+  it('has the frame of the project in its cause, but not in an earlier trace', () => {
+    const [cause, last] = [traceOf([own, library]), traceOf([library])];
+    const chain = ['', 'The above exception was the direct cause of the following exception:', ''];
+    expect(projectFrameOf([...cause, ...chain, ...last], '/shop')).toBe(own);
+    expect(projectFrameOf([...traceOf([own]), ...last], '/shop')).toBeUndefined();
+  });
 });

@@ -6,6 +6,8 @@ const trailerLinesMax = 10;
 
 const goFrame = /^\t.*\.(?:go|s):\d+/;
 const pythonFrame = /^ {2}File ".*", line \d+/;
+/** Python prints this, and a blank line, above the trace of an exception that has a cause. */
+const pythonChain = /^(?:During handling of the above exception|The above exception was the direct cause)/;
 /** Of Node, Rust, Ruby, .NET and the JVM. */
 const indentedFrame = /^\s+(?:at|from) \S/;
 /** A frame as `backtrace_symbols()` or a debugger prints it. */
@@ -19,7 +21,7 @@ const foreignPath = /^(?:node:|<)|(?:^|\/)(?:node_modules|site-packages|dist-pac
 const foreignJvmFrame = /\[[^\]]*\.jar\b|\bat (?:java|jdk)\.[\w.]+\//;
 /** The last line of a crash of Node. */
 const nodeVersion = /^Node\.js v\d/;
-/** Two frames of one trace have at most this many lines between them: a function, or source code with carets. */
+/** Two frames of one trace have at most this many lines between them, except in Python. */
 const frameGapMax = 2;
 
 export const errorWord =
@@ -34,8 +36,8 @@ export function crashErrorOf(lines: readonly string[]): string | undefined {
   if (nearEnd(goFrame) >= 0) return lines.findLast((line) => /^(?:panic|fatal error): /.test(line));
   const rust = nearEnd(/^thread .* panicked at .*:$/);
   if (rust >= 0) return lines.slice(rust, rust + 2).join(' ');
-  const python = nearEnd(pythonFrame);
-  if (python >= 0) return withLastLine(lines.slice(python).find(isUnindented), lines);
+  const python = pythonExceptionAt(lines);
+  if (python >= 0 && python > lines.length - trailerLinesMax) return withLastLine(lines[python], lines);
   const frame = nearEnd(indentedFrame);
   return frame < 0 ? undefined : withLastLine(lines.slice(0, frame).findLast(isUnindented), lines);
 }
@@ -46,8 +48,7 @@ export function crashFramesOf(lines: readonly string[]): readonly number[] {
   for (const [at, line] of lines.entries()) {
     if (![goFrame, pythonFrame, indentedFrame, nativeFrame].some((frame) => frame.test(line))) continue;
     const trace = traces.at(-1);
-    const gapMax = nativeFrame.test(line) ? 0 : frameGapMax;
-    if (trace !== undefined && at - (trace.at(-1) ?? 0) <= gapMax + 1) trace.push(at);
+    if (trace !== undefined && continuesTrace(line, lines.slice((trace.at(-1) ?? 0) + 1, at))) trace.push(at);
     else traces.push([at]);
   }
   const last = traces.at(-1) ?? [];
@@ -83,8 +84,7 @@ export function untilLastTrace(lines: readonly string[]): readonly string[] {
   const nodeEnd = lines.findLastIndex((line) => nodeVersion.test(line));
   if (last >= 0 && nodeEnd > last) return lines.slice(0, nodeEnd + 1);
   if (!pythonFrame.test(lines[last] ?? '')) return lines.slice(0, last + 1);
-  // Python prints the exception below its trace.
-  return lines.slice(0, lines.findIndex((line, at) => at > last && isUnindented(line)) + 1);
+  return lines.slice(0, pythonExceptionAt(lines) + 1);
 }
 
 /** Returns the file watcher that reports in this output that its program has crashed, or null. */
@@ -92,6 +92,18 @@ export function watcherReportingCrash(output: string): string | null {
   const text = output.replace(/\p{Cc}\[[\d;]*m/gu, '');
   if (/^Failed running '.+'(?:\. Waiting for file changes.*)?$/m.test(text)) return 'node --watch';
   return /^\[nodemon\] app crashed - waiting/m.test(text) ? 'nodemon' : null;
+}
+
+/** `between` has the lines since the previous frame. Python quotes a whole statement, and a cause belongs to the trace. */
+function continuesTrace(frame: string, between: readonly string[]): boolean {
+  if (pythonFrame.test(frame)) return !between.some(isUnindented) || pythonChain.test(between.at(-3) ?? '');
+  return between.length <= (nativeFrame.test(frame) ? 0 : frameGapMax);
+}
+
+/** Python prints the exception below its trace. Returns the index of the last one, or -1. */
+function pythonExceptionAt(lines: readonly string[]): number {
+  const frame = lines.findLastIndex((line) => pythonFrame.test(line));
+  return frame < 0 ? -1 : lines.findIndex((line, at) => at > frame && isUnindented(line));
 }
 
 /** Node prints the source line with a caret below it, and then the thrown value with all its fields. */
