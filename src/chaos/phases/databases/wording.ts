@@ -4,7 +4,7 @@ import { plainText } from '../../../base/plain-text.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
-import { hasRun } from '../../search/ledger.ts';
+import { hasRun, isUnchecked } from '../../search/ledger.ts';
 import type { Entry, Failure, FailureText, Wording } from '../../search/phase.ts';
 import { type DatabaseCell, databaseFaultTitles } from '../../search/result.ts';
 import type { Symptom } from '../../search/symptom.ts';
@@ -53,7 +53,11 @@ export function cellOf({ type }: DatabaseFault, entry: Entry<DatabaseFault>, dow
   const { outcome, symptom, hasMissed, finding } = entry;
   const cell = { type, outcome, finding: finding?.file ?? null };
   if (outcome === 'passed') return { ...cell, text: durationText(downMs) };
-  if (outcome !== 'not-tried') return { ...cell, text: symptom === undefined ? 'no verdict' : whatFailed(symptom) };
+  const doubt =
+    finding !== undefined && !finding.repeated && finding.confirmedBy === undefined ? ', not confirmed' : '';
+  if (outcome !== 'not-tried')
+    return { ...cell, text: symptom === undefined ? 'no verdict' : whatFailed(symptom) + doubt };
+  if (isUnchecked(entry)) return { ...cell, text: 'not checked for late damage' };
   return { ...cell, text: type === 'silence' && hasMissed ? 'no open connection' : 'not tried' };
 }
 

@@ -3,7 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { qualifier } from '../../../../src/base/qualifier.ts';
 import { DatabasePhase } from '../../../../src/chaos/phases/databases/database-phase.ts';
+import type { DatabaseFault } from '../../../../src/chaos/phases/databases/faults.ts';
 import { databaseFaultsOf, faultWords } from '../../../../src/chaos/phases/databases/faults.ts';
+import { cellOf } from '../../../../src/chaos/phases/databases/wording.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { type CheckReport, type ScenarioResult, severest } from '../../../../src/chaos/result/result.ts';
 import { judge } from '../../../../src/chaos/runner/judge.ts';
@@ -13,7 +15,9 @@ import { SearchEngine } from '../../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../../src/chaos/search/finding.ts';
 import { itemsOf } from '../../../../src/chaos/search/items.ts';
 import type { Script } from '../../../../src/chaos/search/lab.ts';
+import type { Entry } from '../../../../src/chaos/search/phase.ts';
 import { closingLines } from '../../../../src/chaos/search/report.ts';
+import type { Finding } from '../../../../src/chaos/search/result.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';
 import { Violations } from '../../../../src/chaos/search/violations.ts';
@@ -230,6 +234,15 @@ it('with an action, the three faults of each database run before any repetition,
     'the action stays down after db fails over',
     'a request hangs, although later ones work, after the open connections to db go silent',
   ]);
+});
+
+it.for<[string, Partial<Entry<DatabaseFault>>]>([
+  ['not checked for late damage', { outcome: 'not-tried', wasSurvived: true }],
+  ['web crashes, not confirmed', { outcome: 'failed', finding: { runs: 1, failures: 1, repeated: false } as Finding }],
+  ['web crashes', { outcome: 'failed', finding: { repeated: false, confirmedBy: 'a.yaml' } as Finding }],
+])('the cell of a trial that the search could not finish says so: %s', ([text, entry]) => {
+  const symptom = entry.outcome === 'failed' ? { says: 'web crashes when' } : undefined;
+  expect(cellOf({ type: 'restart' } as DatabaseFault, { ...entry, symptom } as Entry<DatabaseFault>).text).toBe(text);
 });
 
 it('each fault of a database keeps its own scenario, also for one crash', async () => {
