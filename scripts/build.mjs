@@ -7,7 +7,7 @@
 // - index.js is what programs import.
 // - shims/ has these programs under their usual names, for people and for the end of the PATH of supervised processes, so that the tools
 //   that users have of their own come first. path-first/ has only etcd, for the beginning of that PATH.
-// - *.c and *.h are the sources of the tap and the disk tracer, which a run compiles when it needs them.
+// - *.c and *.h are the sources of the tap, the sandbox and the disk tracer, which a run compiles when it needs them.
 // - THIRD-PARTY-LICENSES.txt has the licences of all bundled packages.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -220,7 +220,9 @@ for (const shim of ['path-first/etcd', 'shims/etcd', 'shims/etcdctl', 'shims/etc
   await copyFile(join(root, 'scripts', 'shim.sh'), join(dist, shim));
   await chmod(join(dist, shim), 0o755);
 }
-for (const folder of ['proxy/tap', 'disk'].map((name) => join(root, 'src', 'faults', name))) {
+for (const folder of ['src/faults/proxy/tap', 'src/faults/disk', `${privateServers}/sandbox`].map((name) =>
+  join(root, name),
+)) {
   const sources = (await readdir(folder)).filter((file) => /\.[ch]$/.test(file));
   for (const source of sources) await copyFile(join(folder, source), join(dist, source));
 }

@@ -108,7 +108,7 @@ const table = {
   'no-private-server': {
     level: 'blocker',
     isHarmful: true,
-    meaning: 'a store that the test names or calls [cannot be replaced](private-servers.md#refusals)',
+    meaning: 'a store that the test names or calls [cannot be replaced](../spec/private-servers.md#refusals)',
     remedy: 'follow the message',
   },
   'trials-change-data': {
@@ -398,6 +398,12 @@ const table = {
     level: 'hint',
     meaning: 'a test has failed before its first fault, and a store that its variables name was down',
     remedy: 'start the store first, or give the entry that runs it the setting `port`',
+  },
+  sandbox: {
+    level: 'hint',
+    meaning:
+      'a test without the tap has failed before its first fault, and [a sandbox](private-servers.md#without-the-tap) has denied it the outside stores',
+    remedy: 'let each client take its address from a variable; `sudo` and a browser may need `CLUSTERCTL_SANDBOX`',
   },
   caveat: {
     level: 'hint',

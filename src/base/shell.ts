@@ -5,7 +5,7 @@ import { messageOf } from './thrown.ts';
 export interface ShellPlace {
   readonly cwd: string;
   readonly env: Readonly<NodeJS.ProcessEnv>;
-  /** The launcher of the tap, with its first arguments. It keeps the shell in its process group. */
+  /** The launcher of the tap, or a sandbox, with its first arguments. It keeps the shell in its process group. */
   readonly launcher?: readonly string[] | undefined;
 }
 

@@ -10,7 +10,7 @@ import { reasonOf } from '../base/thrown.ts';
 import { defaultGraceMs } from '../run/options.ts';
 import { findOnPath } from '../supervisor/etcd/binary.ts';
 import { trySignal } from '../supervisor/process/alive.ts';
-import { commandOf } from '../supervisor/process/launcher.ts';
+import { type CommandGuard, commandOf } from '../supervisor/process/launcher.ts';
 import { GroupStop, ignoredStopEvents } from '../supervisor/process/stop-group.ts';
 import { complain } from './complain.ts';
 import { signalCode } from './exit-codes.ts';
@@ -27,14 +27,15 @@ export interface ForegroundCommand {
   kill(signal: NodeJS.Signals, waitMs?: number): void;
 }
 
-/** Starts the command in the process group of this process, so that the terminal sends its signals to both. `cwd` is its folder, and `launcher` that of the tap. */
+/** Starts the command in the process group of this process, so that the terminal sends its signals to both. `cwd` is its folder. */
 export function runInForeground(
   program: string,
   args: readonly string[],
   env: EnvironmentVariables,
   cwd = process.cwd(),
-  [launcher, ...launcherArgs]: readonly string[] = [],
+  guard: CommandGuard = {},
 ): ForegroundCommand {
+  const [launcher, ...launcherArgs] = guard.launcher ?? guard.sandbox ?? [];
   // A program that is missing gets our own message.
   const path =
     launcher === undefined
@@ -42,8 +43,8 @@ export function runInForeground(
       : program.includes('/')
         ? resolve(cwd, program)
         : findOnPath(program, env['PATH'] ?? '');
-  const isTapped = launcher !== undefined && path !== null && existsSync(path);
-  const [file, words] = isTapped
+  const isGuarded = launcher !== undefined && path !== null && existsSync(path);
+  const [file, words] = isGuarded
     ? [launcher, [...launcherArgs, program.includes('/') ? program : path, program, ...args]]
     : [program, args];
   const child = execa(...ignoring(launch().ignoredSignals, file, words), {
@@ -56,7 +57,7 @@ export function runInForeground(
     cleanup: false,
     forceKillAfterDelay: false,
   });
-  const pid = isTapped && child.pid !== undefined ? commandOf(child.pid) : child.pid;
+  const pid = isGuarded && guard.launcher !== undefined && child.pid !== undefined ? commandOf(child.pid) : child.pid;
   let stop: GroupStop | null = null;
   const ended = child.then(async ({ exitCode, signal, code, cause }) => {
     await stop?.done;

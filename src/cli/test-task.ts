@@ -14,6 +14,7 @@ import { readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import { runVariables } from '../run/variables.ts';
 import { endStrays } from '../supervisor/process/end-strays.ts';
+import type { CommandGuard } from '../supervisor/process/launcher.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 import { tagVariable } from '../supervisor/process/scan.ts';
 import { complain } from './complain.ts';
@@ -24,7 +25,7 @@ import { StartProgress } from './start-progress.ts';
 import { hasTerminal } from './terminal-use.ts';
 import type { TestWarnings } from './test-warnings.ts';
 
-type StartCommand = (env: EnvironmentVariables, launcher: readonly string[] | undefined) => ForegroundCommand;
+type StartCommand = (env: EnvironmentVariables, guard: CommandGuard) => ForegroundCommand;
 
 interface TaskFlags {
   readonly keep: boolean;
@@ -94,7 +95,7 @@ export class TestTask implements RunTask {
     if (mayRun) await run.lookForHarm();
     if (mayRun && !this.#isAbandoned) await judgeTest();
     const hasFailed = code !== exitCode.ok || this.#warnings.preventPass;
-    if (code !== exitCode.ok && this.#interruptedBy === null) run.explainFailure();
+    if (code !== exitCode.ok && this.#interruptedBy === null) run.explainFailure('test');
     if (this.#needsSummary(run, mayRun ? hasFailed : !ready.ok)) await this.#summarize(run);
     this.#recorder?.close();
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.
@@ -134,7 +135,7 @@ export class TestTask implements RunTask {
         ...madeCertificatesEnv(supervisor.processes.map(({ spec }) => spec)),
         [tagVariable]: outer === '' ? tag : `${outer}/${tag}`,
       },
-      run.commandLauncher,
+      run.testGuard,
     );
     this.#command = child;
     const end = () => {

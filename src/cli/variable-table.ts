@@ -58,6 +58,10 @@ export const variableSections: readonly HelpSection[] = [
     rows: [
       ['CLUSTERCTL_ETCD_VERSION', 'The default of --etcd-version'],
       ['CLUSTERCTL_RECOVERY', 'The default of --recovery, also for a member that runs alone: etcd or fast'],
+      [
+        'CLUSTERCTL_SANDBOX',
+        'Whether a sandbox keeps a test without the tap from outside stores: auto (default), processes (but not its commands) or off',
+      ],
       ['CLUSTERCTL_SHARE_DATA', '1 lets tests change the servers and data outside their run, as in a CI job'],
       [
         'CLUSTERCTL_TAP',

@@ -26,7 +26,7 @@ type Name = keyof typeof recipes;
 /** A compiler or a test that takes longer than this is killed. */
 const timeoutMs = 60_000;
 /** How the programs begin their own errors. */
-const errorPrefix = /^clusterctl: (?:tap|disk-tracer): /;
+const errorPrefix = /^clusterctl: (?:tap|disk-tracer|landlock): /;
 
 /** `folder` has the sources. The error says why the program cannot be used. */
 export async function openCProgram(folder: string, name: Name): Promise<Result<CProgram, string>> {

@@ -30,6 +30,7 @@ import { LogMux, type UnfinishedLine } from '../supervisor/output/log-mux.ts';
 import { runEventRecord } from '../supervisor/output/ndjson-format.ts';
 import type { Output } from '../supervisor/output/output.ts';
 import { observedCaller, type Participant, remoteParticipant } from '../supervisor/participant.ts';
+import type { CommandGuard } from '../supervisor/process/launcher.ts';
 import type { Exit, Signal } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -318,15 +319,20 @@ export class Run {
     return this.#resources.privateServers.isAwaited;
   }
 
-  /** The launcher of a command beside the processes. Undefined unless the tap must keep it from an outside store. */
+  /** The launcher of a command beside the processes. Undefined unless the tap or the sandbox must keep it from an outside store. */
   get commandLauncher(): readonly string[] | undefined {
-    return commandLauncherOf(this.#resources);
+    return commandLauncherOf(this.#resources) ?? this.#resources.privateServers.sandboxFor('step');
+  }
+
+  /** The same for the command of `test`. */
+  get testGuard(): CommandGuard {
+    return { launcher: commandLauncherOf(this.#resources), sandbox: this.#resources.privateServers.sandboxFor('test') };
   }
 
   /** Call this when a test has failed. If no fault came before, says how its servers differ from those of development. */
-  explainFailure(): void {
+  explainFailure(commands: 'step' | 'test' | null = null): void {
     if (this.#hasHadFault || this.refusal !== null) return;
-    for (const hint of this.#resources.privateServers.failureHints()) this.reportOnce(hint);
+    for (const hint of this.#resources.privateServers.failureHints(commands)) this.reportOnce(hint);
   }
 
   /** Resolves to the connections to servers outside the run that the tap has seen. */

@@ -163,6 +163,7 @@ const producers: Readonly<Record<string, string>> = {
   'e2e/run/sharing.slow': 'unseen-data reaches-development unknown-development',
   'run/container-check': 'taken-over',
   'interop/private-servers/differential': 'unread-settings',
+  'interop/private-servers/mysql-clients': 'sandbox',
   'interop/private-servers/servers': 'empty-server shared-broker',
   'run/private-servers/decisions': 'no-private-server closed-port',
   'run/env-rules': 'ignored-env-text',

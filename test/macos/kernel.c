@@ -1,9 +1,9 @@
 /*
  * Makes the programs into which it is preloaded see Linux as if it were macOS, as docs/reference/platforms.md outlines. It knows
- * macOS only from Apple's manuals and sources. run.sh compiles it, and defines LIBRARY and PLATFORM_SCRIPT as paths.
+ * macOS only from Apple's manuals and sources. compile.sh compiles it, and defines LIBRARY and PLATFORM_SCRIPT as paths.
  *
- * It imitates macOS's file locks, loopback addresses, port binding, shorter socket paths, reaping of orphans, and recursive file watchers
- * that miss their first 200 ms.
+ * It imitates macOS's file locks, loopback addresses, port binding, shorter socket paths, reaping of orphans, recursive file watchers
+ * that miss their first 200 ms, and the connections that a profile of sandbox-exec denies.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <execinfo.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <signal.h>
@@ -112,12 +113,32 @@ int scandir64(const char *path, struct dirent64 ***list, int (*keep)(const struc
 
 /* Programs. This runs between fork and exec, so it allocates nothing. */
 
+#define PROFILE_VARIABLE "MACOS_SANDBOX_PROFILE"
+
+static __typeof__(&execve) real_execve, real_execvpe;
+/* NULL outside a sandbox. */
+static const char *own_profile;
+
+__attribute__((constructor)) static void find_exec(void) {
+  real_execve = REAL(execve);
+  real_execvpe = REAL(execvpe);
+  if (getenv(PROFILE_VARIABLE) != NULL) own_profile = strdup(getenv(PROFILE_VARIABLE));
+}
+
 static int start(__typeof__(&execve) exec, const char *file, char *const *words, char *const *variables) {
   if (is_missing(file)) return fail(ENOENT);
+  const char *profile = own_profile;
+  if (strcmp(file, "/usr/bin/sandbox-exec") == 0) {
+    /* Sandboxes cannot be nested. */
+    if (profile != NULL || strcmp(words[1], "-p") != 0) _exit(71);
+    profile = words[2], file = words[3], words += 3, exec = real_execvpe;
+  }
+  char profile_variable[sizeof PROFILE_VARIABLE "=" + (profile ? strlen(profile) : 0)];
+  strcpy(stpcpy(profile_variable, PROFILE_VARIABLE "="), profile ? profile : "");
   size_t word_count = 0, count = 0;
   while (words[word_count] != NULL) word_count++;
   while (variables[count] != NULL) count++;
-  char *own_words[word_count + 1], *own_variables[count + 2];
+  char *own_words[word_count + 1], *own_variables[count + 3];
   memcpy(own_words, words, sizeof own_words);
   if (strcmp(file, "/usr/sbin/lsof") == 0) file = "/usr/bin/lsof";
   /* Linux's ps has another letter for the environment. */
@@ -125,17 +146,11 @@ static int start(__typeof__(&execve) exec, const char *file, char *const *words,
   /* A program that is started with an empty environment is on macOS too. */
   size_t kept = 0;
   for (size_t at = 0; at < count; at++)
-    if (!begins(variables[at], "LD_PRELOAD=")) own_variables[kept++] = variables[at];
+    if (!begins(variables[at], "LD_PRELOAD=") && !begins(variables[at], PROFILE_VARIABLE "=")) own_variables[kept++] = variables[at];
   own_variables[kept++] = "LD_PRELOAD=" LIBRARY;
+  if (profile != NULL) own_variables[kept++] = profile_variable;
   own_variables[kept] = NULL;
   return exec(file, own_words, own_variables);
-}
-
-static __typeof__(&execve) real_execve, real_execvpe;
-
-__attribute__((constructor)) static void find_exec(void) {
-  real_execve = REAL(execve);
-  real_execvpe = REAL(execvpe);
 }
 
 int execve(const char *file, char *const *words, char *const *variables) { return start(real_execve, file, words, variables); }
@@ -193,4 +208,15 @@ int bind(int socket, __CONST_SOCKADDR_ARG address, socklen_t size) {
   /* macOS allows this. Here the socket gets another port, which is enough to deceive whoever only tests the address. */
   own.sin_port = 0;
   return REAL(bind)(socket, (struct sockaddr *)&own, size);
+}
+
+int connect(int socket, __CONST_SOCKADDR_ARG address, socklen_t size) {
+  char rule[PATH_MAX + 80] = "", path[PATH_MAX];
+  int family = address.__sockaddr__->sa_family;
+  /* The port has the same place in both families. */
+  if (own_profile != NULL && (family == AF_INET || family == AF_INET6))
+    sprintf(rule, "(deny network-outbound (remote tcp \"*:%d\"))", ntohs(address.__sockaddr_in__->sin_port));
+  if (own_profile != NULL && family == AF_UNIX && realpath(address.__sockaddr_un__->sun_path, path) != NULL)
+    sprintf(rule, "(deny network-outbound (remote unix-socket (path-literal \"%s\")))", path);
+  return rule[0] != '\0' && strstr(own_profile, rule) != NULL ? fail(EPERM) : REAL(connect)(socket, address, size);
 }

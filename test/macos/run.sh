@@ -11,8 +11,7 @@ done
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 chmod 755 "$work" # some tests run programs as another user
-cp "$here/platform.cjs" "$work"
-cc -O2 -Wall -shared -fPIC -DLIBRARY="\"$work/kernel.so\"" -DPLATFORM_SCRIPT="\"$work/platform.cjs\"" -o "$work/kernel.so" "$here/kernel.c"
+"$here/compile.sh" "$work"
 
 if [ -n "${TEST_WORKER_WRAPPER:-}" ]; then
   TEST_WORKER_WRAPPER=$here/in-namespace.sh MACOS_LIBRARY=$work/kernel.so "$@"

@@ -76,7 +76,7 @@ async function test({ words, flags, typed, settings }: Invocation<typeof ownFlag
   const run = await isolatedRun(options);
   const onBegun = removeOnSignal(run);
   const task = new TestTask(
-    (env, launcher) => runInForeground(file, rest, env, process.cwd(), launcher),
+    (env, guard) => runInForeground(file, rest, env, process.cwd(), guard),
     run,
     flags,
     warnings,

@@ -14,8 +14,7 @@ import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
 import type { EntryMove } from '../frameworks/moved-ports.ts';
 import { openCalls } from '../outside-calls.ts';
 import type { Judgement } from './call-guard.ts';
-import { variablesOf } from './named-servers.ts';
-import { missedCall, notCopied, refusedCall } from './refusals.ts';
+import { missedCall, refusedCall, remedyOfMiss } from './refusals.ts';
 import type { Replacements } from './replacements.ts';
 import type { StandIns } from './stand-ins.ts';
 import type { Substitute, SubstituteContext } from './substitutes.ts';
@@ -103,10 +102,7 @@ export class CallRouter {
       return;
     }
     const { server, kind } = judgement;
-    const variables = variablesOf(server).join(' or ') || 'a variable';
-    const remedy =
-      kind === undefined ? notCopied : (kind.defaults?.remedy ?? `let it take the address from ${variables}`);
-    this.#context.report(missedCall(caller, server, remedy));
+    this.#context.report(missedCall(caller, server, remedyOfMiss(server, kind)));
   }
 
   /** Judges a connection that a stand-in has accepted. */

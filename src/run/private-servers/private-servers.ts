@@ -28,6 +28,7 @@ import { configuredHosts } from './other-hosts.ts';
 import { Preloads } from './preloads.ts';
 import { noPrivateServer, otherHostsRefusal } from './refusals.ts';
 import { Replacements, type TapCoverage } from './replacements.ts';
+import type { SandboxRole } from './sandbox/sandbox.ts';
 import { StandIns } from './stand-ins.ts';
 
 /** Who runs a program beside the processes: the command of `test`, any other command, or the user of the library. */
@@ -101,6 +102,11 @@ export class PrivateServers {
     return this.#replacements !== null && (this.#replacements.hasStore || this.entryMoves.length > 0);
   }
 
+  /** Returns the program that executes a command in the sandbox, or undefined if it needs none. */
+  sandboxFor(role: SandboxRole): readonly string[] | undefined {
+    return this.#replacements?.sandbox.wrapperFor(role);
+  }
+
   /** Whether a client waits for a copy. */
   get isAwaited(): boolean {
     return this.#replacements?.substitutes.isAwaited === true;
@@ -115,6 +121,8 @@ export class PrivateServers {
   async provide(plan: RunPlan, onlyDumps = false): Promise<Result<void, string>> {
     this.#plan = plan;
     if (!testsApplication(plan)) return ok(undefined);
+    const problem = this.#replacements?.sandbox.choiceProblem ?? null;
+    if (problem !== null) return err(problem);
     this.router.forgetVerdicts();
     const named = namedServers(plan).filter(({ address }) => address === null || this.#entryAt(address) === undefined);
     const hosts = await configuredHosts(plan, named);
@@ -207,8 +215,11 @@ export class PrivateServers {
       ...Object.fromEntries(Object.keys(added).map((key) => [key, env[key]])),
       ...this.variablesFor(env, 'step'),
     };
+    const [sandbox, checkLauncher] = [this.sandboxFor('process'), this.sandboxFor('step')];
     return {
       ...spec,
+      ...(sandbox && { sandbox }),
+      ...(checkLauncher && { checkLauncher }),
       command: movedCommand(command, leading.moves),
       env: { ...env, ...added },
       ...(Object.keys(ofCheck).length > 0 && { readyEnv: { ...ofCheck, ...spec.readyEnv } }),
@@ -220,6 +231,7 @@ export class PrivateServers {
 
   /** Call this with the output of a process. It ends the test if a client has not followed the variables. */
   readOutput(name: string, output: Buffer): void {
+    for (const blocker of this.#replacements?.sandbox.deniedCallsIn(name, output) ?? []) this.#reportOnce(blocker);
     for (const { server, kind, address } of this.#replacements?.substitutes.all ?? [])
       if (kind?.defaults?.signsOfMiss(address).some((sign) => output.includes(sign)))
         this.#reportOnce(
@@ -246,9 +258,10 @@ export class PrivateServers {
     return null;
   }
 
-  /** Returns what may explain a failure before the first fault. */
-  failureHints(): readonly Qualifier[] {
-    return this.#replacements?.failureHints() ?? [];
+  /** Returns what may explain a failure before the first fault. `role` is that of the commands that have run, if any. */
+  failureHints(role: SandboxRole | null = null): readonly Qualifier[] {
+    const replacements = this.#replacements;
+    return replacements === null ? [] : [...replacements.sandbox.failureHints(role), ...replacements.failureHints()];
   }
 
   /** Resolves when the private servers and their data are gone. */

@@ -4,6 +4,7 @@ import { plainText } from '../../base/plain-text.ts';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { protocolAtPort, storeOfSocket } from '../../supervisor/services/protocols.ts';
 import { ciRemedy } from '../sharing/consent.ts';
+import type { ServerKind } from './kind.ts';
 import { kinds } from './kinds.ts';
 import { describeServer, keyOf, namedProtocol, type OutsideServer, variablesOf } from './named-servers.ts';
 import { type OtherHost, testHostsRemedy } from './other-hosts.ts';
@@ -49,6 +50,18 @@ export function refusedCall(caller: string, server: OutsideServer, isOfStart: bo
 export function missedCall(caller: string, server: OutsideServer, remedy: string): Qualifier {
   const text = `${caller} has reached ${describeServer(server)}, and not a server of the test: ${remedy}`;
   return qualifier('reaches-development', withConsent([text], [server]));
+}
+
+/** For a call that the sandbox has denied. */
+export function deniedCall(caller: string, server: OutsideServer, remedy: string): Qualifier {
+  const text = `${caller} has called ${describeServer(server)}, and not a server of the test, so the sandbox has denied it: ${remedy}`;
+  return qualifier('reaches-development', withConsent([text], [server]));
+}
+
+/** Returns the change that leads a client to the private server, without the tap. */
+export function remedyOfMiss(server: OutsideServer, kind: ServerKind | undefined): string {
+  if (kind === undefined) return notCopied;
+  return kind.defaults?.remedy ?? `let it take the address from ${variablesOf(server).join(' or ') || 'a variable'}`;
 }
 
 function withConsent(lines: readonly string[], servers: readonly OutsideServer[]): string {

@@ -25,6 +25,8 @@ import {
   variablesOf,
 } from './named-servers.ts';
 import type { RefusedServer } from './refusals.ts';
+import { type DeniedStore, deniedStores } from './sandbox/denied-stores.ts';
+import { Sandbox } from './sandbox/sandbox.ts';
 import { sharedServers } from './shared-servers.ts';
 import { writeBeside } from './stand-ins.ts';
 import { type Substitute, type SubstituteContext, Substitutes } from './substitutes.ts';
@@ -61,6 +63,7 @@ interface Replacement {
 export class Replacements {
   readonly guard: CallGuard;
   readonly substitutes: Substitutes;
+  readonly sandbox: Sandbox;
   /** Whether an outside store was running when the files were read. */
   hasStore = false;
   readonly #context: Omit<SubstituteContext, 'guard'>;
@@ -74,6 +77,7 @@ export class Replacements {
     this.#context = context;
     this.guard = new CallGuard(context.listeners);
     this.substitutes = new Substitutes({ ...context, guard: this.guard });
+    this.sandbox = new Sandbox(context.standIns);
   }
 
   get closed(): readonly Move[] {
@@ -118,6 +122,8 @@ export class Replacements {
       storeProcesses().length > 0;
     if (this.hasStore) this.substitutes.configured = await configuredDatabases(plan);
     if (!tap.processes) refused.push(...(await this.#refusedForFixedAddresses()));
+    if (!tap.processes && this.hasStore && refused.length === 0)
+      refused.push(...(await this.#denyStores(named.filter((server) => !local.includes(server)))));
     if (refused.length > 0 || work === 'nothing') return refused;
 
     // A copy can take longer than the timeout of its first client.
@@ -203,6 +209,7 @@ export class Replacements {
   }
 
   async close(): Promise<void> {
+    this.sandbox.close();
     await this.substitutes.close();
     await Promise.all(this.closed.map(({ to }) => releasePort(to.port)));
   }
@@ -283,9 +290,27 @@ export class Replacements {
     }
   }
 
-  /** Without the tap and without a guard, nothing stops a driver in C that takes development's address from a file. */
+  /** Resolves to the servers that need the sandbox, and cannot get it. `elsewhere` are the named servers of other machines. */
+  async #denyStores(elsewhere: readonly OutsideServer[]): Promise<readonly RefusedServer[]> {
+    const replaced = [...this.#replaced.values()].filter(({ scope }) => scope !== 'process');
+    const servers = replaced.map(({ server }) => server);
+    const stores = await deniedStores(this.guard, servers, this.#context.listeners.oldPorts);
+    // The sandbox denies a port on every host.
+    const hasTestHosts = (this.#context.plan().config.testHosts ?? []).length > 0;
+    const isUsedElsewhere = ({ target, server }: DeniedStore): boolean =>
+      'port' in target &&
+      (elsewhere.some(({ address }) => address?.port === target.port) ||
+        (hasTestHosts && server.mentions.length === 0));
+    const required = replaced.filter(({ scope, substitute: { kind } }) => scope === 'all' && hasNoGuard(kind));
+    return this.sandbox.deny(
+      stores.filter((store) => !isUsedElsewhere(store)),
+      required.map(({ server }) => server),
+    );
+  }
+
+  /** Without the tap, a driver in C that takes development's address from a framework's file can only fail. */
   async #refusedForFixedAddresses(): Promise<readonly RefusedServer[]> {
-    const unguarded = kinds.filter(({ defaults }) => defaults !== undefined && defaults.guardIn === undefined);
+    const unguarded = kinds.filter(hasNoGuard);
     const refused: RefusedServer[] = [];
     for (const { scheme, file, fixed } of this.substitutes.configured) {
       const kind = unguarded.find((own) => own.scheme === scheme);
@@ -307,4 +332,9 @@ export class Replacements {
     const prepared = own.ok ? await (work === 'dumps' ? own.value.dump() : own.value.prepare()) : own;
     return prepared.ok ? [] : [{ server, reason: prepared.error }];
   }
+}
+
+/** Whether its drivers in C take defaults from variables, but no variable makes development refuse their login. */
+function hasNoGuard(kind: ServerKind | undefined): boolean {
+  return kind?.defaults !== undefined && kind.defaults.guardIn === undefined;
 }

@@ -8,15 +8,21 @@ import type { DirectCommand } from './direct-command.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /** What a process runs, and where. */
-export type Program = Pick<ProcessSpec, 'command' | 'cwd' | 'launcher' | 'wrapper'>;
+export type Program = Pick<ProcessSpec, 'command' | 'cwd' | 'launcher' | 'wrapper' | 'sandbox'>;
+
+/** What keeps a command of a test from outside stores. At most one is present. */
+export type CommandGuard = Readonly<Partial<Record<'launcher' | 'sandbox', readonly string[] | undefined>>>;
 
 /** A launcher needs about a millisecond to name its command. After this time it is killed. */
 const timeoutMs = 10_000;
 const pollMs = 0.2;
 
-/** Returns how to start a command under the launcher and the wrapper of its program. */
-export function underLauncher({ launcher = [], wrapper = [] }: Program, command: DirectCommand): DirectCommand {
-  return withPrefix(launcher, withPrefix(wrapper, command));
+/** Returns how to start a command under the launcher, the wrapper and the sandbox of its program. */
+export function underLauncher(
+  { launcher = [], wrapper = [], sandbox = [] }: Program,
+  command: DirectCommand,
+): DirectCommand {
+  return withPrefix(launcher, withPrefix(wrapper, withPrefix(sandbox, command)));
 }
 
 function withPrefix(prefix: readonly string[], command: DirectCommand): DirectCommand {

@@ -24,6 +24,8 @@ export interface ProcessSpec extends CopiedSettings {
   readonly checkLauncher?: readonly string[];
   /** A program with its first arguments that executes the command in its own place, below the launcher. */
   readonly wrapper?: readonly string[];
+  /** The same, below the wrapper. It keeps the process of a test from outside stores. */
+  readonly sandbox?: readonly string[];
   /** The hint after a failed first start: how the wrapper may have caused the failure, and how to run without the wrapper. */
   readonly wrapperHint?: string;
   /** The folder that disk faults hit. */

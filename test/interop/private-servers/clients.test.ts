@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { hasDevelopmentServers, postgresPrograms } from '../../support/development-servers.ts';
 import { clientFiles, clientNames, jdbcDriver, pgx } from './client-configurations.ts';
-import { useLab } from './lab.ts';
+import { useLab, withoutTap } from './lab.ts';
 
 type Outcome = 'private' | 'refused' | 'development';
 
@@ -50,13 +50,13 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
     expect(namesWith(await outcomes({ CLUSTERCTL_TAP: 'on' }), 'private')).toEqual(clientNames);
   });
 
-  it('without the tap, a client with a fixed port of libpq is refused, and only JDBC may reach development', async () => {
+  it('without the tap, a client with a fixed port of libpq or JDBC fails, and none reaches development', async () => {
     const all = await outcomes({ CLUSTERCTL_TAP: 'off' });
     const isFixed = (name: string) =>
       /^(?:rails-(?:.*port|folder)|(?:django|pgx|pdo)-host-port|jdbc-default)$/.test(name);
     expect(namesWith(all, 'private')).toEqual(clientNames.filter((name) => !isFixed(name)));
     expect(namesWith(all, 'private').length).toBeGreaterThanOrEqual(16);
-    expect(namesWith(all, 'development').filter((name) => name !== 'jdbc-default')).toEqual([]);
+    expect(namesWith(all, 'development')).toEqual([]);
   });
 
   it('under the tap, a client gets in over TCP only as it does on development', async () => {
@@ -66,6 +66,24 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
     expect(await inLab(cwd, '../bin/clusterctl test -- sh ask.sh 2>&1 | head -1')).toBe(
       await inLab(cwd, 'sh ask.sh 2>&1 | head -1'),
     );
+  });
+
+  describe.runIf(style === 'homebrew').each(['Linux', 'macOS'] as const)('on %s without the tap', (platform) => {
+    it.for([
+      [
+        'a process',
+        'web: redis-cli set a 1; exec sleep 600',
+        '{ run: sleep 600, within: 5m }',
+        'the sandbox has denied it',
+      ],
+      ['a step', 'web: sleep 600', '{ run: redis-cli set a 1 }', 'a sandbox denies connections to'],
+    ])('redis-cli in %s does not reach development', async ([, Procfile = '', step, message]) => {
+      const scenario = `cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [${step}]`;
+      const { cwd } = runs.open({ files: { Procfile, 's.yaml': scenario } });
+      const output = await inLab(cwd, '../bin/clusterctl chaos run s.yaml', withoutTap[platform]);
+      expect(await inLab(cwd, 'redis-cli getdel a'), output).toBe('');
+      expect(output).toContain(message);
+    });
   });
 
   it('a bypass is noticed', async () => {

@@ -6,6 +6,9 @@ import { execa } from 'execa';
 import { afterAll, beforeAll } from 'vitest';
 import { UserRuns } from '../../support/user-runs.ts';
 
+/** The variables for `inLab` of the platforms without the tap. */
+export const withoutTap = { Linux: { CLUSTERCTL_TAP: 'off' }, macOS: { ON_MAC: '1' } } as const;
+
 /** Runs a script of this folder during the current suite. */
 export function useLab(script: string, style: string, PATH: string) {
   const runs = new UserRuns();
@@ -29,16 +32,25 @@ export function useLab(script: string, style: string, PATH: string) {
     runs.remove();
   });
 
+  let library: Promise<string> | undefined;
+  const macLibrary = (): Promise<string> => (library ??= compileMacLibrary(runs.home));
+
   /** Resolves to all output of a line for the shell, which runs in the lab as an ordinary user. */
   async function inLab(cwd: string, line: string, env: Readonly<Record<string, string>> = {}): Promise<string> {
     const enter = ['--target', String(lab.pid), '--net', '--mount', `--wd=${cwd}`, '--setuid=65534', '--setgid=65534'];
+    const imitation = env['ON_MAC'] === undefined ? [] : ['env', `LD_PRELOAD=${await macLibrary()}`];
     const options = {
       env: { PATH, HOME: runs.home, USER: 'nobody', ...env },
       extendEnv: false,
       reject: false,
       all: true,
     } as const;
-    return (await execa(options)`nsenter ${enter} sh -c ${line}`).all;
+    return (await execa(options)`nsenter ${enter} ${imitation} sh -c ${line}`).all;
   }
   return { runs, inLab };
+}
+
+async function compileMacLibrary(folder: string): Promise<string> {
+  await execa`${import.meta.dirname}/../../macos/compile.sh ${folder}`;
+  return join(folder, 'kernel.so');
 }

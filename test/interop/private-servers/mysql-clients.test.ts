@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { flavours, hasMysqlServers } from '../../support/development-mysql.ts';
 import { mysqlClientFiles, mysqlClientNames } from './client-configurations.ts';
-import { useLab } from './lab.ts';
+import { useLab, withoutTap } from './lab.ts';
 
 const databaseYml = (keys: string) =>
   `default: &default\n  adapter: mysql2\n  username: shop\n  password: "<%= ENV.fetch('SECRET') %>"\n  ${keys}\ndevelopment:\n  <<: *default\n  database: shop\n`;
@@ -54,6 +54,59 @@ describe.skipIf(!hasMysqlServers).each(flavours)('beside %s', { timeout: 600_000
     const { output, ...result } = await run(names, { CLUSTERCTL_TAP: 'off' }, keys);
     expect(output).toContain(`config/database.yml has its ${what}`);
     expect(result).toEqual({ failed: names, written: '' });
+  });
+
+  /** PHP takes the address from the file, although its variable has that of the private server. */
+  async function readsEnvFile(env: Readonly<Record<string, string>>, caller: 'process' | 'command', address: string) {
+    const php = `<?php $env = parse_ini_file('.env', false, INI_SCANNER_RAW);
+      $address = isset($env['DB_SOCKET']) ? "unix_socket=$env[DB_SOCKET]" : "host=127.0.0.1;port=$env[DB_PORT]";
+      (new PDO("mysql:$address;dbname=shop", 'shop', 'p#w'))->exec("insert into orders values ('php')");`;
+    const { cwd } = runs.open({
+      files: {
+        'write.php': php,
+        '.env': `DB_HOST=127.0.0.1\n${address}\nDB_USER=shop\nDB_PASSWORD="p#w"\nDB_NAME=shop\n`,
+        Procfile: `job: ${caller === 'process' ? 'php write.php' : 'true'}`,
+        'clusterctl.yaml': 'processes: { job: { ready: finished } }',
+      },
+    });
+    const command = caller === 'process' ? 'true' : 'php write.php';
+    const output = await inLab(cwd, `../bin/clusterctl test -- ${command}; echo exit $?`, env);
+    const written = await inLab(cwd, "mariadb -uroot -NB shop -e 'SELECT * FROM orders; DELETE FROM orders'");
+    return { output, written };
+  }
+
+  describe.runIf(flavour === 'mariadb').each(['Linux', 'macOS'] as const)('on %s without the tap', (platform) => {
+    const env = withoutTap[platform];
+
+    it.for(['process', 'command'] as const)('a %s that reads the port from .env writes nothing', async (caller) => {
+      const { output, written } = await readsEnvFile(env, caller, 'DB_PORT=3306');
+      expect(written, output).toBe('');
+      expect(output).toMatch(/a sandbox denies connections to .*localhost:3306.*exit (?!0)/s);
+    });
+
+    it('nor does one that reads the socket', async () => {
+      const { output, written } = await readsEnvFile(env, 'process', 'DB_SOCKET=/run/mysqld/mysqld.sock');
+      expect(written, output).toBe('');
+      expect(output).toContain(platform === 'Linux' ? 'Linux cannot deny a unix socket' : 'a sandbox denies');
+    });
+
+    it('a client with a fixed address fails, and the others get the copy', async () => {
+      const fixed = ['django-port-fixed', 'pdo-host-fixed', 'jdbc-fixed'];
+      const { output, ...result } = await run(['pdo-default', 'mysqli-host', 'rails-default', ...fixed], env);
+      expect(result, output).toEqual({ failed: fixed, written: '' });
+    });
+
+    it('without the sandbox, it writes to development', async () => {
+      const { written } = await readsEnvFile({ ...env, CLUSTERCTL_SANDBOX: 'off' }, 'process', 'DB_PORT=3306');
+      expect(written).toBe('php');
+    });
+  });
+
+  it.runIf(flavour === 'mariadb')('within another sandbox of macOS, a named MySQL refuses the test', async () => {
+    const env = { ...withoutTap.macOS, MACOS_SANDBOX_PROFILE: '(version 1) (allow default)' };
+    const { output, written } = await readsEnvFile(env, 'process', 'DB_PORT=3306');
+    expect(written, output).toBe('');
+    expect(output).toContain('sandbox-exec does not work here');
   });
 
   it('a bypass is noticed', async () => {
