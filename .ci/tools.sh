@@ -25,6 +25,8 @@ tools() {
   apt ruby-foreman || return
   # Other versions format the C helpers differently.
   apt clang-format-14 || return
+  # The analyzer of older versions does not know C23.
+  [ "$(gcc -dumpversion | cut -d. -f1)" -ge 16 ] || conda gcc gcc=16 || return
   # The pages of reports are measured in this browser.
   apt chromium || return
   # This packs the wheel.

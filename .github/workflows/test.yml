@@ -42,6 +42,10 @@ jobs:
           python-version: |
             3.14
             3.15
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
