@@ -95,6 +95,8 @@ manager() {
 
 git clone -q "$root" "$work/clone" && cd "$work/clone" && tarball=$work/clone/$(npm pack --silent) || exit
 tar -xzOf "$tarball" package/dist/THIRD-PARTY-LICENSES.txt | grep -c '^Copyright' > /dev/null || exit
+unpacked=$(comm -23 <(find dist -type f ! -name '.*' | sort) <(tar -tzf "$tarball" | cut -d/ -f2- | sort))
+[ -z "$unpacked" ] || { echo "the package lacks these files of the build: $unpacked" && exit 1; }
 echo "packed: $(du -k "$tarball" | cut -f1) KB ($SECONDS s)"
 
 try npm "npx --no" npm install --no-audit --no-fund "$tarball"

@@ -140,6 +140,16 @@ END
       expect(printed).toMatch(/the tap sends TCP connections[\s\S]*passed +fault partition/);
     });
 
+    it('has the files that Ruby, Node and Python load in a test', async () => {
+      const printed = await use(`
+        echo 'os.environ.setdefault("DJANGO_SETTINGS_MODULE", "shop.settings")' > manage.py
+        echo 'web: ls $(echo "$PYTHONPATH" | tr : " ") > files' > Procfile
+        echo 'processes: { web: { ready: finished } }' > clusterctl.yaml
+        CLUSTERCTL_TAP=off clusterctl test -- cat files`);
+      for (const file of ['clusterctl-guard.cjs', 'clusterctl_guard.rb', 'clusterctl_rails.rb', 'sitecustomize.py'])
+        expect(printed).toContain(file);
+    });
+
     it('gives a process a terminal, and leaves no file for it', async () => {
       const printed = await use(`
         mkdir tmp
