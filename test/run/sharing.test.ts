@@ -16,6 +16,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
+import { open as openFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -245,6 +246,20 @@ describe.each<[string, () => RunOptions]>([
       const [, copy = ''] = /^sqlite:\/{3}(\/.*clusterctl-run-.*)\?timeout=5$/.exec(value) ?? [];
       expect([readFileSync(copy, 'utf8'), printed]).toEqual([content, 'the test gets a copy of store\n']);
       expect([envOf(run, 'web')?.['DB'], run?.commandEnvironment({})['DB']]).toEqual([value, value]);
+    });
+
+    it.for([
+      ['stays open outside the test', null],
+      ['is closed again', expect.stringMatching(/dev\.db, which the test or another program wrote/)],
+    ])('judges a write to the original during the start, if that %s', async ([, refusal]) => {
+      write({ '.env': 'DB=dev.db', 'dev.db': content });
+      await pause(50); // the file must be older than the test by the kernel's coarse clock
+      const run = await openTest();
+      await using file = await openFile('dev.db', 'a');
+      await file.write('more');
+      if (refusal !== null) await file.close();
+      await run?.lookForHarm();
+      expect(printed.match(/^blocker.*/m)?.[0] ?? null).toEqual(refusal);
     });
 
     it('also leads an assignment in a command to the copy', async () => {

@@ -8,6 +8,7 @@
  */
 import { isWithin } from '../../base/paths.ts';
 import type { Qualifier } from '../../base/qualifier.ts';
+import { system } from '../../base/system/system.ts';
 import { resolveLinks } from '../../faults/disk/folder.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
@@ -82,7 +83,7 @@ export class DatabaseCheck {
   }
 
   /** Call this before the first step or command, and after the last. On macOS this blocks while `lsof` runs. */
-  async look(processes: readonly SupervisedProcess[]): Promise<void> {
+  async look(processes: readonly SupervisedProcess[], copied: readonly string[]): Promise<void> {
     const judged = processes.filter(({ spec }) => spec.endpoint === null && !sharesData(spec));
     if (judged.length === 0) return;
     for (const { spec, path } of openFilesOf(judged, stateDirOf(this.#options))) {
@@ -95,9 +96,13 @@ export class DatabaseCheck {
     const hasOtherWriter = this.#specs.some(sharesData) || (await this.#around.isDeveloping());
     this.#roots = hasOtherWriter ? [] : [...new Set(this.#specs.map(({ cwd }) => resolveLinks(cwd)))];
     const entries = [...new Set(judged.map(({ spec }) => spec.entry))];
-    for (const database of this.#changedDatabases())
-      if (!this.#refused.has(database))
-        this.#report(this.#refusalOf(database, `the database ${database}, written during the start,`, entries));
+    for (const database of this.#changedDatabases()) {
+      // The test has no such file open, so this finds a development server that was started by hand.
+      const isOfOther = (): boolean => system.writableFiles(system.processes().ids()).includes(database);
+      if (this.#refused.has(database) || (copied.includes(database) && isOfOther())) continue;
+      const what = `the database ${database}, which the test or another program wrote during the start,`;
+      this.#report(this.#refusalOf(database, what, entries));
+    }
   }
 
   /** Call this when the processes have ended. Records the databases that the test has created, so that later tests may use them. */

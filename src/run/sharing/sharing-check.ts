@@ -110,9 +110,9 @@ export class SharingCheck implements TestSurroundings {
     return this.#isDefaultPortTaken;
   }
 
-  /** Refuses a test whose processes use a database of the user. */
-  async lookForDatabases(processes: readonly SupervisedProcess[]): Promise<void> {
-    if (this.#isTest && !this.#isRefused) await this.#databases.look(processes);
+  /** Refuses a test whose processes use a database of the user. `copied` are those of which it has a copy. */
+  async lookForDatabases(processes: readonly SupervisedProcess[], copied: readonly string[]): Promise<void> {
+    if (this.#isTest && !this.#isRefused) await this.#databases.look(processes, copied);
   }
 
   /** Resolves to the process as it may start, or to the refusal. `isNew` is false if the run has the process already. */
