@@ -176,6 +176,8 @@ export interface StepResult {
   readonly isPartial?: true;
   /** With `recovers`: the time from the beginning of the fault until the action worked again. */
   readonly downMs?: number;
+  /** With `recovers`: present if the step has passed although a request hung, because `silence` could not drop packets. */
+  readonly hasUnjudgedHang?: true;
   /** With `until: appended`: how many writes found no free client. Absent if all were sent. */
   readonly unsentWrites?: number;
   /** With `until: elected`: present if nobody has voted, because the member has not stepped down as the leader. */

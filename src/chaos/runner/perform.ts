@@ -120,7 +120,7 @@ export async function perform(
     }
     if (performance.isAbandoned) return 'retry';
     const result = performance.result();
-    if (result.outcome !== 'passed') run.explainFailure('step');
+    if (result.outcome !== 'passed') run.explainFailure();
     return redactor.redact(result);
   } finally {
     await performance.close();

@@ -32,6 +32,8 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
   readonly #observed = new Map<string, Qualifier>();
   /** The time without writes in the last passed run of each fault, by its words. */
   readonly #downMs = new Map<string, number>();
+  /** The words of the faults whose passed run had a hang that was not judged. */
+  readonly #unjudged = new Set<string>();
   #lastTopology: ScenarioResult['topology'];
 
   constructor(scenario: Scenario, faultsOf: (topology: Topology) => readonly DatabaseFault[]) {
@@ -73,6 +75,8 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
     const words = first?.['fault'];
     if (typeof words === 'string' && result.outcome === 'passed' && !this.#downMs.has(words))
       this.#downMs.set(words, downMsOf(result));
+    if (typeof words === 'string' && result.steps.some(({ hasUnjudgedHang }) => hasUnjudgedHang))
+      this.#unjudged.add(words);
     const gaps = (result.faults ?? []).flatMap(({ type, aftermath }) =>
       type === verbs.failover ? (aftermath?.gaps ?? []) : [],
     );
@@ -104,11 +108,31 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
       const remedy = exclusion === undefined ? `; it needs an action or a probe that writes to ${fault.server}` : '';
       return `${nameOf(fault)} was not tried: ${detail}${remedy}`;
     });
+    const isUnjudged = ({ entry, fault }: (typeof trials)[number]): boolean =>
+      entry.outcome === 'passed' && fault.type === 'silence' && this.#unjudged.has(faultWords(fault));
+    const unjudged = trials
+      .filter(isUnjudged)
+      .map(
+        ({ fault }) =>
+          `a request hung after ${nameOf(fault)}, which is not judged because no packet is dropped here: give each call a timeout in the client, or search on Linux`,
+      );
     const databases = [...Map.groupBy(trials, ({ fault }) => fault.server)].map(([server, own]) => ({
       server,
-      cells: own.map(({ entry, fault }) => cellOf(fault, entry, this.#downMs.get(faultWords(fault)))),
+      cells: own.map((trial) => {
+        const cell = cellOf(trial.fault, trial.entry, this.#downMs.get(faultWords(trial.fault)));
+        return isUnjudged(trial)
+          ? { ...cell, outcome: 'inconclusive' as const, text: 'a request hangs, not judged' }
+          : cell;
+      }),
     }));
-    return { qualifiers: [...qualifiersOf('untried-fault', untried), ...this.#observed.values()], databases };
+    return {
+      qualifiers: [
+        ...qualifiersOf('untried-fault', untried),
+        ...qualifiersOf('untested', unjudged),
+        ...this.#observed.values(),
+      ],
+      databases,
+    };
   }
 
   improvise(): null {

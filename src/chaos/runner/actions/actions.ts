@@ -30,7 +30,7 @@ import { recover } from './recovery.ts';
 import { CallTracer } from './tracer.ts';
 import { runTrial, type TrialReport } from './trial.ts';
 
-type StepVerdict = Pick<StepResult, 'outcome' | 'detail' | 'when' | 'downMs'>;
+type StepVerdict = Pick<StepResult, 'outcome' | 'detail' | 'when' | 'downMs' | 'hasUnjudgedHang'>;
 
 type LogSizes = Readonly<Record<string, number>>;
 

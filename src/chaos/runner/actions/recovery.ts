@@ -26,6 +26,7 @@ export interface Recovery {
   /** From the beginning of the last fault until the action worked again. */
   readonly downMs: number;
   readonly detail: string;
+  readonly hasUnjudgedHang?: true;
 }
 
 type WriteWatch = Pick<AtomicCheck, 'missingWrites' | 'awaitWrites'>;
@@ -99,7 +100,8 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
   const detail = `works again ${durationText(downMs)} after the fault began, ${counted(worksInARow, 'time')} in a row`;
   if (hang === null) return { violation: null, downMs, detail };
   const hangs = `one request got no response in ${durationText(hang.tookMs)}`;
-  if (!judgesHangs) return { violation: null, downMs, detail: `${detail}; ${hangs}, ${notJudged}` };
+  if (!judgesHangs)
+    return { violation: null, downMs, detail: `${detail}; ${hangs}, ${notJudged}`, hasUnjudgedHang: true };
   const text = `${hangs}, although later ones work (actions.${action.plan.name}.settleWithin sets the limit)`;
   return {
     violation: { ...action.failure('hangs', text, hang.execution.fromMs), backAfterMs: downMs },

@@ -13,6 +13,7 @@ export type Verdict = Pick<
   | 'detail'
   | 'when'
   | 'downMs'
+  | 'hasUnjudgedHang'
   | 'failover'
   | 'observed'
   | 'isPartial'
@@ -74,6 +75,7 @@ export function withAnswers(done: Verdict, reports: readonly CheckReport[]): Ver
     ...(done.observed !== undefined && { observed: done.observed }),
     ...(done.isUndeposed && { isUndeposed: true }),
     ...(done.downMs !== undefined && { downMs: done.downMs }),
+    ...(done.hasUnjudgedHang && { hasUnjudgedHang: true }),
     ...(done.isPartial && { isPartial: true }),
     ...(done.unsentWrites !== undefined && { unsentWrites: done.unsentWrites }),
   };

@@ -245,6 +245,14 @@ it.for<[string, Partial<Entry<DatabaseFault>>]>([
   expect(cellOf({ type: 'restart' } as DatabaseFault, { ...entry, symptom } as Entry<DatabaseFault>).text).toBe(text);
 });
 
+it('a hang that was not judged gets no ✓, and a hint', async () => {
+  const steps = [{ until: 'recovered', outcome: 'passed', endMs: 0, downMs: 19_980, hasUnjudgedHang: true }];
+  const resultOf = (script: string) => (script.includes('silence') ? ({ steps } as unknown as ScenarioResult) : {});
+  const result = await search(() => [], withAction, undefined, { resultOf });
+  expect(databaseLines(result).at(-1)).toMatch(/✓ 3.2 s +\? a request hangs, not judged$/);
+  expect(result.gaps).toEqual([expect.stringContaining('hung after silent connections to db')]);
+});
+
 it('each fault of a database keeps its own scenario, also for one crash', async () => {
   const { findings } = await search((steps) => (steps.includes('recovers') ? [crash] : []), withAction);
   expect(findings.map(({ file }) => file).sort()).toEqual(['restart-db', 'silence-db', 'stale-primary-db']);

@@ -119,6 +119,14 @@ it.for<[string, Stack, object | null]>([
   expect(violation).toEqual(failure && expect.objectContaining({ outcome: 'failed', ...failure }));
 });
 
+it.for([true, false])('marks a hang that it does not judge, if packets are dropped: %s', async (dropsPackets) => {
+  const { hasUnjudgedHang = false } = await recovered({
+    behave: (count) => (count === 0 ? 'hangs' : 'works'),
+    dropsPackets,
+  });
+  expect(hasUnjudgedHang).toBe(!dropsPackets);
+});
+
 it('measures the time until the first of the executions that work in a row', async () => {
   const { downMs } = await recovered({ behave: (count, ms) => (count === 3 || ms > 2_000 ? 'works' : 'fails') });
   expect(Math.round(downMs / 1_000)).toBe(2);
