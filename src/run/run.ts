@@ -321,18 +321,21 @@ export class Run {
 
   /** The launcher of a command beside the processes. Undefined unless the tap or the sandbox must keep it from an outside store. */
   get commandLauncher(): readonly string[] | undefined {
-    return commandLauncherOf(this.#resources) ?? this.#resources.privateServers.sandboxFor('step');
+    return commandLauncherOf(this.#resources) ?? this.#resources.privateServers.sandboxFor('command');
   }
 
-  /** The same for the command of `test`. */
+  /** The same for the command of `test`, whose pid is that of the sandbox, but not that of the tap's launcher. */
   get testGuard(): CommandGuard {
-    return { launcher: commandLauncherOf(this.#resources), sandbox: this.#resources.privateServers.sandboxFor('test') };
+    return {
+      launcher: commandLauncherOf(this.#resources),
+      sandbox: this.#resources.privateServers.sandboxFor('command'),
+    };
   }
 
   /** Call this when a test has failed. If no fault came before, says how its servers differ from those of development. */
-  explainFailure(commands: 'step' | 'test' | null = null): void {
+  explainFailure(hasRunCommands = true): void {
     if (this.#hasHadFault || this.refusal !== null) return;
-    for (const hint of this.#resources.privateServers.failureHints(commands)) this.reportOnce(hint);
+    for (const hint of this.#resources.privateServers.failureHints(hasRunCommands)) this.reportOnce(hint);
   }
 
   /** Resolves to the connections to servers outside the run that the tap has seen. */

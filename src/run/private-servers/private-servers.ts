@@ -215,7 +215,7 @@ export class PrivateServers {
       ...Object.fromEntries(Object.keys(added).map((key) => [key, env[key]])),
       ...this.variablesFor(env, 'step'),
     };
-    const [sandbox, checkLauncher] = [this.sandboxFor('process'), this.sandboxFor('step')];
+    const [sandbox, checkLauncher] = [this.sandboxFor('process'), this.sandboxFor('command')];
     return {
       ...spec,
       ...(sandbox && { sandbox }),
@@ -258,10 +258,12 @@ export class PrivateServers {
     return null;
   }
 
-  /** Returns what may explain a failure before the first fault. `role` is that of the commands that have run, if any. */
-  failureHints(role: SandboxRole | null = null): readonly Qualifier[] {
+  /** Returns what may explain a failure before the first fault. */
+  failureHints(hasRunCommands = false): readonly Qualifier[] {
     const replacements = this.#replacements;
-    return replacements === null ? [] : [...replacements.sandbox.failureHints(role), ...replacements.failureHints()];
+    return replacements === null
+      ? []
+      : [...replacements.sandbox.failureHints(hasRunCommands), ...replacements.failureHints()];
   }
 
   /** Resolves when the private servers and their data are gone. */

@@ -301,7 +301,10 @@ export class Replacements {
       'port' in target &&
       (elsewhere.some(({ address }) => address?.port === target.port) ||
         (hasTestHosts && server.mentions.length === 0));
-    const required = replaced.filter(({ scope, substitute: { kind } }) => scope === 'all' && hasNoGuard(kind));
+    const required = replaced.filter(
+      ({ scope, server, substitute: { kind } }) =>
+        scope === 'all' && (hasNoGuard(kind) || variablesOf(server).length === 0),
+    );
     return this.sandbox.deny(
       stores.filter((store) => !isUsedElsewhere(store)),
       required.map(({ server }) => server),

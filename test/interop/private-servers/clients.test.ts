@@ -84,6 +84,14 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
       expect(await inLab(cwd, 'redis-cli getdel a'), output).toBe('');
       expect(output).toContain(message);
     });
+
+    it('nor does the command of test, with a port of PostgreSQL that no variable has', async () => {
+      const { cwd } = runs.open({ files: { Procfile: 'web: sleep 600' } });
+      const insert = `psql -Xq -h localhost -p 5432 shop -c "insert into orders values ('psql')"`;
+      const output = await inLab(cwd, `../bin/clusterctl test -- ${insert}`, withoutTap[platform]);
+      expect(await inLab(cwd, "psql -XAtq shop -c 'delete from orders returning *'"), output).toBe('');
+      expect(output).toContain('unset PGHOST and PGPORT');
+    });
   });
 
   it('a bypass is noticed', async () => {

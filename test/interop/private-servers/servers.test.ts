@@ -68,7 +68,10 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     expect(await test(files('delete from orders'), count, { CLUSTERCTL_TAP: 'on' })).toMatch(/^0\n[\s\S]*exit 0$/m);
     expect(await development.checksum()).toBe(before);
 
-    const off = { CLUSTERCTL_TAP: 'off' };
+    expect(await test(files('delete from orders'), 'echo ran', { CLUSTERCTL_TAP: 'off' })).toMatch(
+      /task has called localhost:\d+ \(DATABASE_URL\).*the sandbox has denied it.*PGHOST and PGPORT[\s\S]*exit 1$/,
+    );
+    const off = { CLUSTERCTL_TAP: 'off', CLUSTERCTL_SANDBOX: 'off' };
     expect(await test(files('delete from orders'), 'echo ran', off)).toMatch(
       /task has called localhost:\d+ \(DATABASE_URL\), and not the test's private server.*PGHOST and PGPORT[\s\S]*exit 1$/,
     );

@@ -15,8 +15,8 @@ import { openLandlock } from './landlock.ts';
 import type { Mechanism } from './mechanism.ts';
 import { openSeatbelt } from './seatbelt.ts';
 
-/** `test` is the command of `clusterctl test`, and `step` any other command beside the processes. */
-export type SandboxRole = 'process' | 'step' | 'test';
+/** A `command` is that of `clusterctl test`, a step, a check or an action. */
+export type SandboxRole = 'process' | 'command';
 
 const variable = 'CLUSTERCTL_SANDBOX';
 const choices = ['auto', 'processes', 'off'];
@@ -26,7 +26,6 @@ export class Sandbox {
   readonly #choice = process.env[variable] || 'auto';
   #mechanism: Result<Mechanism, string> | null = null;
   #denied: readonly DeniedStore[] = [];
-  #coversTest = false;
   #hasSeenError = false;
 
   constructor(standIns: StandIns) {
@@ -39,8 +38,8 @@ export class Sandbox {
   }
 
   /**
-   * Applies to the programs that start later. `required` are servers that nothing else protects from a client which reads their address from
-   * a file. Resolves to those of them that the sandbox cannot protect either.
+   * Applies to the programs that start later. `required` are servers that a client is likely to reach by an address in its own
+   * files. Resolves to those of them that the sandbox cannot protect either.
    */
   async deny(stores: readonly DeniedStore[], required: readonly OutsideServer[]): Promise<readonly RefusedServer[]> {
     if (this.#choice === 'off' || stores.length + required.length === 0) return [];
@@ -49,8 +48,6 @@ export class Sandbox {
     this.#denied = stores.filter(
       ({ target }) => mechanism.ok && (mechanism.value.deniesSockets || !('path' in target)),
     );
-    // A browser's own sandbox does not start within that of macOS, and the command of `test` is the likeliest to run one.
-    this.#coversTest = required.length > 0;
     return required.flatMap((server) => {
       const protection = mechanism.ok ? this.#protectionOf(server, mechanism.value) : mechanism;
       const reason = `without the tap, a client that reads this address from a file would reach it, and there is no sandbox for it`;
@@ -65,7 +62,7 @@ export class Sandbox {
 
   /** Returns the program that executes a command in the sandbox, or undefined if it needs none. */
   wrapperFor(role: SandboxRole): readonly string[] | undefined {
-    const isExempt = role !== 'process' && (this.#choice === 'processes' || (role === 'test' && !this.#coversTest));
+    const isExempt = role === 'command' && this.#choice === 'processes';
     if (isExempt || this.#denied.length === 0 || !this.#mechanism?.ok) return undefined;
     const targets = this.#denied.map(({ target }) => target);
     return this.#mechanism.value.wrapperFor({
@@ -88,15 +85,22 @@ export class Sandbox {
       .map(({ server, kind }) => deniedCall(name, server, remedyOfMiss(server, kind)));
   }
 
-  /** Returns what may explain a failure. Many clients do not name the denied address, and the output of the commands in `role` is not read. */
-  failureHints(role: SandboxRole | null): readonly Qualifier[] {
-    const mayApply = this.#hasSeenError || (role !== null && this.wrapperFor(role) !== undefined);
+  /** Returns what may explain a failure. Many clients do not name the denied address, and the output of commands is not read. */
+  failureHints(hasRunCommands: boolean): readonly Qualifier[] {
+    const mayApply = this.#hasSeenError || (hasRunCommands && this.wrapperFor('command') !== undefined);
     if (!mayApply || !this.#mechanism?.ok) return [];
     const servers = new Set(this.#denied.map(({ server }) => describeServer(server)));
-    const text =
-      `without the tap, a sandbox denies connections to ${listed([...servers], 'and')}. If a client says "${this.#mechanism.value.error}", ` +
-      `let it take its address from a variable. sudo and a browser's own sandbox need ${variable}=processes, or off within a process`;
-    return [qualifier('sandbox', text)];
+    const anywhere = { address: { host: '', port: 0 }, socket: null };
+    const names = new Set(
+      this.#denied.flatMap(({ kind }) => Object.keys(kind?.defaults?.variablesFor(anywhere, {}) ?? {})),
+    );
+    const lines = [
+      `without the tap, a sandbox denies connections to ${listed([...servers], 'and')}`,
+      `If a client says "${this.#mechanism.value.error}", let it take both host and port from variables.`,
+      ...(names.size === 0 ? [] : [`For a server that the test starts itself, unset ${listed([...names], 'and')}.`]),
+      `sudo and a browser's own sandbox need ${variable}=processes, or off within a process.`,
+    ];
+    return [qualifier('sandbox', lines.join('\n  '))];
   }
 
   close(): void {
