@@ -43,6 +43,8 @@ export class Watch implements AsyncIterable<WatchUpdate> {
   readonly #inbox = new Inbox<WatchUpdate>(() => this.close());
   #stream: Stream | null = null;
   #wasCreated = false;
+  /** Whether the current server has confirmed the watch. Until then, etcd holds back its events, but not an answer about progress. */
+  #isConfirmed = false;
   #wantsProgress = false;
   #failure: CallFailure | null = null;
   #compactRevision: number | null = null;
@@ -75,7 +77,7 @@ export class Watch implements AsyncIterable<WatchUpdate> {
 
   /** Asks how far the server is. The answer comes as an update, once all events up to its revision have been sent. */
   requestProgress(): void {
-    if (this.#stream !== null && this.#wasCreated) this.#stream.send({ progressRequest: {} });
+    if (this.#stream !== null && this.#isConfirmed) this.#stream.send({ progressRequest: {} });
     else this.#wantsProgress = true;
   }
 
@@ -115,6 +117,7 @@ export class Watch implements AsyncIterable<WatchUpdate> {
     );
     if (!stream.ok) return stream.error;
     this.#stream = stream.value;
+    this.#isConfirmed = false;
     this.#inbox.follow(stream.value);
     stream.value.send({ createRequest: this.#cursor.resume() });
     const failure = await end;
@@ -134,6 +137,7 @@ export class Watch implements AsyncIterable<WatchUpdate> {
         this.#stream?.cancel(cancelledFailure());
         return;
       case 'created':
+        this.#isConfirmed = true;
         if (this.#wantsProgress) this.#stream?.send({ progressRequest: {} });
         this.#wantsProgress = false;
         if (this.#wasCreated) return;

@@ -134,6 +134,28 @@ describe('a watch', () => {
     for await (const { type } of watch) if (seen.push(type) === 2) break;
     expect(seen).toEqual(['created', 'progress']);
   });
+
+  it('asks a new server for progress only once that has created the watch', async () => {
+    let creations = 0;
+    const watch: Watch = await watching((request, answer, stream) => {
+      if (request.createRequest === null) return answer(5, { watchId: -1n });
+      if (++creations === 1) {
+        answer(4, { created: true });
+        return stream.session?.ping(() => stream.session?.destroy());
+      }
+      watch.requestProgress();
+      // etcd holds the events back until it has confirmed the watch, but answers a request for progress at once.
+      stream.session?.ping(() =>
+        stream.session?.ping(() => {
+          answer(4, { created: true });
+          answer(5, { events: [eventAt(5)] });
+        }),
+      );
+    });
+    const seen: WatchUpdate['type'][] = [];
+    for await (const { type } of watch) if (seen.push(type) === 3) break;
+    expect(seen).toEqual(['created', 'events', 'progress']);
+  });
 });
 
 describe('a lease', () => {
