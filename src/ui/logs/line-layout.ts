@@ -105,7 +105,8 @@ export class LineLayout {
     this.#kept.set(process, own);
     const known = own.get(line);
     const count = this.#lines.countOf(process, line);
-    if (known?.facts.count === count) return known;
+    // A line becomes an error when its process fails after it.
+    if (known?.facts.count === count && known.facts.level === process.history.levelOf(line)) return known;
     const isEtcd = this.#lines.notableLevels.has(process.history.name);
     const rows = lineRows({ ...factsOf(process, line), count, isEtcd }, options);
     own.set(line, rows);

@@ -10,7 +10,7 @@ import type { LogProcess } from '../../../src/ui/logs/shown-lines.ts';
 import { plainText } from '../../../src/ui/terminal/ansi.ts';
 import { themeOf } from '../../../src/ui/theme.ts';
 import { sweep } from '../../support/sweep.ts';
-import { always, historyOf, plainLines, withFolder, withFolderAsync } from './history-fixture.ts';
+import { always, historyOf, plainLines, withFolder, withFolderAsync, writeBlocks } from './history-fixture.ts';
 
 const names = ['a', 'b', 'c'];
 const theme = themeOf('mono');
@@ -226,6 +226,16 @@ describe('the view of the log', () => {
       ]);
     });
   });
+
+  it('draws the last output again as an error when the process has failed', () =>
+    withFolderAsync(async (folder) => {
+      const view = viewOf(folder, { a: [[0, 'the queue is gone\n']] });
+      const draw = () => view.frame(40, 2, theme, true).map((row) => plainText(row).trimEnd());
+      expect(draw()).toContain('a   the queue is gone');
+      await writeBlocks(folder, 'a', [{ timeMs: 1, stream: 'n', text: 'exited with code 3\n' }]);
+      refresh(view);
+      expect(draw()).toEqual(['a E the queue is gone', 'a * exited with code 3']);
+    }));
 
   it('stays whole while the lines that it shows are thrown away', async () => {
     await withFolderAsync(async (folder) => {
