@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { hasDevelopmentServers, postgresPrograms } from '../../support/development-servers.ts';
 import { clientFiles, clientNames, jdbcDriver, pgx } from './client-configurations.ts';
-import { useLab, withoutTap } from './lab.ts';
+import { platformsWithoutTap, useLab, withoutTap } from './lab.ts';
 
 type Outcome = 'private' | 'refused' | 'development';
 
@@ -68,7 +68,8 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
     );
   });
 
-  describe.runIf(style === 'homebrew').each(['Linux', 'macOS'] as const)('on %s without the tap', (platform) => {
+  // The sandbox does not depend on the logins.
+  describe.each(style === 'homebrew' ? platformsWithoutTap : [])('on %s without the tap', (platform) => {
     it.for([
       [
         'a process',

@@ -9,6 +9,8 @@ import { UserRuns } from '../../support/user-runs.ts';
 /** The variables for `inLab` of the platforms without the tap. */
 export const withoutTap = { Linux: { CLUSTERCTL_TAP: 'off' }, macOS: { ON_MAC: '1' } } as const;
 
+export const platformsWithoutTap = ['Linux', 'macOS'] as const;
+
 /** Runs a script of this folder during the current suite. */
 export function useLab(script: string, style: string, PATH: string) {
   const runs = new UserRuns();

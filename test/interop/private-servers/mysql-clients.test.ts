@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { flavours, hasMysqlServers } from '../../support/development-mysql.ts';
 import { mysqlClientFiles, mysqlClientNames } from './client-configurations.ts';
-import { useLab, withoutTap } from './lab.ts';
+import { platformsWithoutTap, useLab, withoutTap } from './lab.ts';
 
 const databaseYml = (keys: string) =>
   `default: &default\n  adapter: mysql2\n  username: shop\n  password: "<%= ENV.fetch('SECRET') %>"\n  ${keys}\ndevelopment:\n  <<: *default\n  database: shop\n`;
@@ -75,7 +75,8 @@ describe.skipIf(!hasMysqlServers).each(flavours)('beside %s', { timeout: 600_000
     return { output, written };
   }
 
-  describe.runIf(flavour === 'mariadb').each(['Linux', 'macOS'] as const)('on %s without the tap', (platform) => {
+  // The sandbox does not depend on the server.
+  describe.each(flavour === 'mariadb' ? platformsWithoutTap : [])('on %s without the tap', (platform) => {
     const env = withoutTap[platform];
 
     it.for(['process', 'command'] as const)('a %s that reads the port from .env writes nothing', async (caller) => {
@@ -102,12 +103,13 @@ describe.skipIf(!hasMysqlServers).each(flavours)('beside %s', { timeout: 600_000
     });
   });
 
-  it.runIf(flavour === 'mariadb')('within another sandbox of macOS, a named MySQL refuses the test', async () => {
-    const env = { ...withoutTap.macOS, MACOS_SANDBOX_PROFILE: '(version 1) (allow default)' };
-    const { output, written } = await readsEnvFile(env, 'process', 'DB_PORT=3306');
-    expect(written, output).toBe('');
-    expect(output).toContain('sandbox-exec does not work here');
-  });
+  if (flavour === 'mariadb')
+    it('within another sandbox of macOS, a named MySQL refuses the test', async () => {
+      const env = { ...withoutTap.macOS, MACOS_SANDBOX_PROFILE: '(version 1) (allow default)' };
+      const { output, written } = await readsEnvFile(env, 'process', 'DB_PORT=3306');
+      expect(written, output).toBe('');
+      expect(output).toContain('sandbox-exec does not work here');
+    });
 
   it('a bypass is noticed', async () => {
     expect((await run(['pdo-default'], { CLUSTERCTL_SHARE_DATA: '1' })).written).toBe('pdo-default');
