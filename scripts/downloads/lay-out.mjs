@@ -18,7 +18,7 @@ export async function layOut(work) {
   for (const link of links.map((name) => join(tree, name))) symlinkSync(relative(dirname(link), executable), link);
   await writeExecutable(executable, { node: join(node, 'bin', 'node'), dist, work });
 
-  const pages = ['README.md', 'LICENSE', 'sdk/go', ...manifest.files.filter((name) => !/^(?:bin|dist)\b/.test(name))];
+  const pages = ['README.md', 'LICENSE', 'sdk/go', ...manifest.files.filter((name) => !/^!?(?:bin|dist)\b/.test(name))];
   for (const name of pages) cpSync(join(root, name), join(tree, name), { recursive: true });
   if (process.platform === 'linux') cpSync(join(root, 'scripts', 'downloads', 'Dockerfile'), join(tree, 'Dockerfile'));
   const licences = join(tree, 'THIRD-PARTY-LICENSES.txt');
