@@ -10,7 +10,7 @@ import { isInstalled, root } from './downloads/tools.mjs';
 
 const usage = `Usage: npm run dist -- [${Object.keys(formats).join('] [')}] [--out FOLDER] [--base IMAGE] [--quick]
   --out FOLDER  Where the files go (default downloads)
-  --base IMAGE  What the image is built on; it needs glibc, libstdc++ and a shell
+  --base IMAGE  What the image is built on; it needs glibc, libstdc++, a shell, and libatomic or apt
   --quick       Compresses less, and faster`;
 /** Node does not support single executables on Macs with Intel processors. */
 const systems = ['linux-x64', 'linux-arm64', 'darwin-arm64'];

@@ -1,7 +1,10 @@
 # Makes an image of the unpacked Linux archive, which has a copy of this file: run `docker build -t clusterctl .` there.
-# The base needs glibc, libstdc++ and a shell.
+# The base needs glibc, libstdc++, a shell, and libatomic or apt.
 ARG BASE=docker.io/library/debian:trixie-slim
 FROM ${BASE}
+
+RUN ldconfig -p | grep -q 'libatomic\.so\.1' \
+ || { apt-get update && apt-get install -y --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/*; }
 
 COPY . /usr/local/lib/clusterctl
 # 1000 is the first user of most Linux machines, and so the likely owner of a mounted folder. Group 0 is what `--user NUMBER` gives.

@@ -57,8 +57,15 @@ function writePackage(packager, { tree, work, out, level }) {
     ],
     // These are what Node needs.
     overrides: {
-      deb: { depends: ['libc6 (>= 2.28)', 'libgcc-s1', 'libstdc++6'] },
-      rpm: { depends: ['libc.so.6(GLIBC_2.28)(64bit)', 'libgcc_s.so.1()(64bit)', 'libstdc++.so.6()(64bit)'] },
+      deb: { depends: ['libc6 (>= 2.28)', 'libatomic1', 'libgcc-s1', 'libstdc++6'] },
+      rpm: {
+        depends: [
+          'libc.so.6(GLIBC_2.28)(64bit)',
+          'libatomic.so.1()(64bit)',
+          'libgcc_s.so.1()(64bit)',
+          'libstdc++.so.6()(64bit)',
+        ],
+      },
     },
     deb: { compression: `gzip:${level}` },
     rpm: { compression: `gzip:${level}`, buildhost: 'localhost' },

@@ -46,8 +46,10 @@ function download(end: string): string {
   return join(folder, 'out', readdirSync(join(folder, 'out')).find((name) => name.endsWith(end)) ?? end);
 }
 
+/** Resolves to a minimal system with the one library that the executable needs beyond that. */
 async function newRoot(name: string): Promise<string> {
   await output(['cp', '-a', base, name]);
+  await output(['chroot', name, 'sh', '-ec', 'apt-get update && apt-get install -y libatomic1']);
   return join(folder, name);
 }
 
@@ -69,6 +71,14 @@ describe.skipIf(!canRun)(`the downloads (they need root, ${needed.join(', ')})`,
   it('have checksums', async () => {
     const lines = (await output(['sha256sum', '-c', 'SHA256SUMS'], join(folder, 'out'))).split('\n');
     expect(lines.map((line) => /\.(\w+): OK$/.exec(line)?.[1]).sort()).toEqual(['deb', 'gz', 'rpm', 'tar', 'whl']);
+  });
+
+  it('declare in the deb package what a minimal system lacks', async () => {
+    await output(['cp', '-a', base, 'minimal']);
+    copyFileSync(download('.deb'), join(folder, 'minimal', 'tmp', 'package.deb'));
+    const script =
+      'apt-get update && apt-get install -y /tmp/package.deb && mount -t proc proc /proc && clusterctl --version';
+    expect(await output(['unshare', '--mount', 'chroot', 'minimal', 'sh', '-ec', script])).toMatch(/^clusterctl \d/m);
   });
 
   describe('the archive', () => {
