@@ -31,6 +31,8 @@ export interface Participant {
   readonly isService?: true;
   /** It is a service in whose place the test has a server of its own. */
   readonly isPrivate?: true;
+  /** It is a service that no file declares. */
+  readonly isImplicit?: true;
 }
 
 export interface Address {

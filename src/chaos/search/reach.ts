@@ -66,7 +66,7 @@ export function missedServers(topology: ReportedTopology, explore: ExplorePlan):
 
 /** Returns the declared services that were not seen to be called, and are not left out. */
 function uncalledServices({ participants, calls }: ReportedTopology, { except }: ExplorePlan): readonly string[] {
-  const services = participants.flatMap(({ name, isService }) => (isService ? name : []));
+  const services = participants.flatMap(({ name, isService, isImplicit }) => (isService && !isImplicit ? name : []));
   return services.filter((name) => !except.includes(name) && !calls.some(({ server }) => server === name));
 }
 

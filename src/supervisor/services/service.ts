@@ -69,8 +69,15 @@ export function resolveService(
   return ok({ ...data, name, env, addresses, sockets: [...sockets], fileValues });
 }
 
-export function serviceParticipant({ name, addresses, isPrivate }: Service): Participant {
-  return { name, entry: name, addresses, isService: true, ...(isPrivate && { isPrivate }) };
+export function serviceParticipant({ name, addresses, isPrivate, isImplicit }: Service): Participant {
+  return {
+    name,
+    entry: name,
+    addresses,
+    isService: true,
+    ...(isPrivate && { isPrivate }),
+    ...(isImplicit && { isImplicit }),
+  };
 }
 
 /** Returns a message for each service whose variables are not set. */

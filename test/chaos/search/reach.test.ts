@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { gapsOf, missedServers, reachBlockers, sharedServers, withLaterRun } from '../../../src/chaos/search/reach.ts';
+import { implicitService } from '../../../src/run/private-servers/implicit-services.ts';
+import { serviceParticipant } from '../../../src/supervisor/services/service.ts';
 import { liveProcess } from '../../support/participants.ts';
 import { call, scenarioOf, shop } from '../phases/faults/shop.ts';
 
@@ -30,6 +32,12 @@ it.each([
   const participants = [...known.participants, { ...liveProcess('mail'), isService: true as const }];
   const plan = scenarioOf(`explore: { except: [${except}] }`).explore;
   expect(reachBlockers({ ...known, participants }, plan).map(({ text }) => text)).toEqual(blockers);
+});
+
+it('does not require calls to an undeclared private server that only a step has used', () => {
+  const participants = [...known.participants, serviceParticipant(implicitService('redis-7001', []))];
+  expect(reachBlockers({ ...known, participants }, explore)).toEqual([]);
+  expect(gapsOf({ ...known, participants }, explore)).toEqual(gapsOf(known, explore));
 });
 
 it('learns a link from a later run, but not a fail-over to another member', () => {
