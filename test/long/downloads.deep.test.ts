@@ -23,8 +23,9 @@ const killsLeader = `
 load: { puts: 20/s, gets: 20/s }
 steps:
   - { etcdctl: put greeting hello }
-  - { fault: kill leader, for: 1s }
+  - { fault: kill leader }
   - { wait: new-leader, within: 60s }
+  - { fault: heal --all }
   - { wait: caught-up, within: 60s }
 expect: { lostWrites: 0, linearizable: true }
 END
