@@ -78,7 +78,7 @@ class Web(http.server.BaseHTTPRequestHandler):
         self.send_response(200)
         self.end_headers()
 http.server.HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Web).serve_forever()`;
-  const project = (context: TestContext, start: string, handled: string) =>
+  const project = (context: TestContext, start: string, handled: string, settings = '') =>
     chaosProject(context, {
       'web.py': web,
       'worker.py': `import os, redis, time
@@ -93,7 +93,7 @@ while True:
       Procfile: `db: redis-server --bind 127.0.0.1 --port $PORT --save ''
 web: exec ${python} web.py
 worker: exec ${python} worker.py`,
-      'clusterctl.yaml': 'processes: { db: { ready: port }, web: { ready: port }, worker: { dependsOn: [db] } }',
+      'clusterctl.yaml': `processes: { db: { ready: port }, web: { ready: port }, worker: { dependsOn: [db], ${settings} } }`,
       's.yaml': `cluster: { procfile: Procfile }
 actions: { order: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", settleWithin: 3s } }
 explore: { only: [stale-primary] }`,
@@ -112,7 +112,8 @@ explore: { only: [stale-primary] }`,
   });
 
   it('is quoted by its exception if it fails without faults', { timeout: 300_000 }, async (context) => {
-    const { chaos } = project(context, 'os.environ["MISSING"]', 'redis.RedisError');
+    // Without a ready check, the crash may come before the steps or during them, and the exit code is 3 or 1.
+    const { chaos } = project(context, 'os.environ["MISSING"]', 'redis.RedisError', 'ready: { log: connected }');
     expect(await chaos('explore s.yaml', 3)).toMatch(
       /exception of worker:\n +KeyError.*\n +File ".*worker\.py", line 2/,
     );
