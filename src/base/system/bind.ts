@@ -24,7 +24,9 @@ export function answers(host: string, port: number): Promise<boolean> {
       socket.destroy();
       resolve(isThere);
     };
-    socket.on('connect', () => end(true)).on('error', () => end(false));
+    // The kernel may choose the called port as the source if that is free. The socket then connects to itself.
+    const isSelfConnected = () => socket.localPort === port && socket.localAddress === socket.remoteAddress;
+    socket.on('connect', () => end(!isSelfConnected())).on('error', () => end(false));
     // After an event loop stall, the timer fires before a result that is already pending.
     socket.on('timeout', () => setImmediate(() => void mayListen(port).then(end)));
   });

@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, Socket } from 'node:net';
+import { execa } from 'execa';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { answers } from '../../../src/base/system/bind.ts';
+import { canMakeHosts } from '../../support/hosts.ts';
 
 it.runIf(process.platform === 'linux')(
   'a port that hangs counts as taken only while a socket listens there',
@@ -19,3 +21,12 @@ it.runIf(process.platform === 'linux')(
     expect(await answers('127.0.0.1', port)).toBe(false);
   },
 );
+
+it.skipIf(!canMakeHosts)('a socket that connects to itself is no server (needs root)', async () => {
+  // The only source port of this network namespace is the one that is called.
+  const script = 'ip link set lo up; echo 40000 40000 > /proc/sys/net/ipv4/ip_local_port_range; exec "$@"';
+  const module = JSON.stringify(new URL('../../../src/base/system/bind.ts', import.meta.url));
+  const ask = `process.stdout.write(String(await (await import(${module})).answers('127.0.0.1', 40000)))`;
+  const { stdout } = await execa`unshare --net sh -ec ${script} sh ${process.execPath} --input-type=module -e ${ask}`;
+  expect(stdout).toBe('false');
+});
