@@ -1,11 +1,9 @@
 /** Waits until starting members accept connections. Readiness would also need a quorum, which a test may withhold. */
 
-import { createConnection } from 'node:net';
 import { pollUntil } from '../base/poll-until.ts';
+import { answers } from '../base/system/bind.ts';
 import type { ProcessStatus } from '../supervisor/control/protocol.ts';
 import { monotonicMs, nextPoll } from './real-time.ts';
-
-const connectTimeoutMs = 1_000;
 
 type MemberStatus = Pick<ProcessStatus, 'name' | 'state' | 'ready' | 'paused' | 'clientUrl'>;
 
@@ -32,13 +30,5 @@ export async function untilMembersListen(
 
 /** Skips the TLS handshake, because etcd completes none until it has joined a quorum. */
 function acceptsConnection({ protocol, hostname, port }: URL): Promise<boolean> {
-  const socket = createConnection({
-    host: hostname.replace(/^\[|\]$/g, ''),
-    port: Number(port || (protocol === 'https:' ? 443 : 80)),
-    timeout: connectTimeoutMs,
-  });
-  return new Promise<boolean>((resolve) => {
-    socket.once('connect', () => resolve(true));
-    socket.once('timeout', () => resolve(false)).on('error', () => resolve(false));
-  }).finally(() => socket.destroy());
+  return answers(hostname.replace(/^\[|\]$/g, ''), Number(port || (protocol === 'https:' ? 443 : 80)));
 }

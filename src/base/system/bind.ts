@@ -1,6 +1,7 @@
 /** Asks the kernel whether an address is in use. Only the kernel knows which addresses exclude each other. */
 import { connect, createServer } from 'node:net';
 import { errnoCode } from '../go/errno.ts';
+import { isSelfConnected } from './loopback.ts';
 import { tcpListeners } from './proc-net.ts';
 
 /** A local connection that is still pending after this time has met a full backlog, or in WSL a closed port. */
@@ -24,9 +25,7 @@ export function answers(host: string, port: number): Promise<boolean> {
       socket.destroy();
       resolve(isThere);
     };
-    // The kernel may choose the called port as the source if that is free. The socket then connects to itself.
-    const isSelfConnected = () => socket.localPort === port && socket.localAddress === socket.remoteAddress;
-    socket.on('connect', () => end(!isSelfConnected())).on('error', () => end(false));
+    socket.on('connect', () => end(!isSelfConnected(socket))).on('error', () => end(false));
     // After an event loop stall, the timer fires before a result that is already pending.
     socket.on('timeout', () => setImmediate(() => void mayListen(port).then(end)));
   });

@@ -1,5 +1,5 @@
 /** Connects to a local server that may listen on either loopback address. Another program may have the other one. */
-import type { TcpNetConnectOpts } from 'node:net';
+import type { Socket, TcpNetConnectOpts } from 'node:net';
 
 const addresses = [
   { address: '127.0.0.1', family: 4 },
@@ -18,4 +18,9 @@ export function onLoopback(port: number, isIpv6First = Promise.resolve(false)): 
     lookup: (_host, _options, done) =>
       void isIpv6First.then((isSo) => done(null, isSo ? addresses.toReversed() : addresses)),
   };
+}
+
+/** If nothing listens at a local port, the kernel may choose that port as the source. The socket then connects to itself. */
+export function isSelfConnected({ localAddress, localPort, remoteAddress, remotePort }: Socket): boolean {
+  return localPort !== undefined && localPort === remotePort && localAddress === remoteAddress;
 }

@@ -1,14 +1,14 @@
 /** Makes one attempt at a check. */
 
 import { once } from 'node:events';
-import { createConnection } from 'node:net';
+import { createConnection, type Socket } from 'node:net';
 import { withDeadline } from '../../base/deadline.ts';
 import type { Scope } from '../../base/expand.ts';
 import { connectUnverified, httpRequest } from '../../base/http-request.ts';
 import { Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { abridged } from '../../base/shortened.ts';
-import { onLoopback } from '../../base/system/loopback.ts';
+import { isSelfConnected, onLoopback } from '../../base/system/loopback.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { alarmAdvice, alarmsIn } from '../../etcd/alarms.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
@@ -142,7 +142,7 @@ async function accepts(url: URL, signal: AbortSignal): Promise<Result<void, stri
     // Servers log a handshake that is broken off.
     await once(socket, url.protocol === 'https:' ? 'secureConnect' : 'connect', { signal });
     socket.destroySoon();
-    return ok(undefined);
+    return connectionResult(socket);
   } catch (error) {
     socket.destroy();
     return err(messageOf(error));
@@ -156,11 +156,15 @@ function connects(
   return new Promise((resolve) => {
     const socket = createConnection({ ...(host === undefined ? onLoopback(port) : { host, port }), signal });
     socket.once('connect', () => {
-      resolve(ok(undefined));
+      resolve(connectionResult(socket));
       socket.destroy();
     });
     socket.once('error', (error) => resolve(err(messageOf(error))));
   });
+}
+
+function connectionResult(socket: Socket): Result<void, string> {
+  return isSelfConnected(socket) ? err('connection refused') : ok(undefined);
 }
 
 async function takesPart(

@@ -2,6 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import { connect, type NetConnectOpts } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { isSelfConnected } from '../../base/system/loopback.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import type { Address } from '../participant.ts';
 import { isLocalhost } from './connection-string.ts';
@@ -28,7 +29,7 @@ export function probe(target: NetConnectOpts, keepMs: number, beforeClose = () =
       resolve({ error, hasGreeted: socket.bytesRead > 0 });
       socket.destroy();
     };
-    socket.on('connect', () => socket.setTimeout(keepMs));
+    socket.on('connect', () => (isSelfConnected(socket) ? finish('connection refused') : socket.setTimeout(keepMs)));
     // On a busy machine, the timer can fire before the events of the socket are read.
     socket.on('timeout', () => setImmediate(() => finish(socket.connecting ? 'connection timed out' : null)));
     socket.on('data', () => finish(null));

@@ -22,11 +22,21 @@ it.runIf(process.platform === 'linux')(
   },
 );
 
-it.skipIf(!canMakeHosts)('a socket that connects to itself is no server (needs root)', async () => {
+it.skipIf(!canMakeHosts).each([
+  ['base/system/bind.ts', "await module.answers('127.0.0.1', 40000)"],
+  ['supervisor/services/network.ts', "(await module.connectionError({ host: '127.0.0.1', port: 40000 }, 1)) === null"],
+  ['supervisor/ready/attempt.ts', "(await module.attempt({ type: 'port', port: 40000 }, limits)).type === 'passed'"],
+  [
+    'supervisor/ready/attempt.ts',
+    "await module.stillListens({ url: 'http://127.0.0.1:40000', ...limits }, limits.signal)",
+  ],
+])('a socket that connects to itself is no server for %s (needs root): %s', async (file, isServer) => {
   // The only source port of this network namespace is the one that is called.
   const script = 'ip link set lo up; echo 40000 40000 > /proc/sys/net/ipv4/ip_local_port_range; exec "$@"';
-  const module = JSON.stringify(new URL('../../../src/base/system/bind.ts', import.meta.url));
-  const ask = `process.stdout.write(String(await (await import(${module})).answers('127.0.0.1', 40000)))`;
+  const ask = `
+    const module = await import(${JSON.stringify(new URL(`../../../src/${file}`, import.meta.url))});
+    const limits = { timeoutMs: 3_600_000, signal: new AbortController().signal };
+    process.stdout.write(String(${isServer}));`;
   const { stdout } = await execa`unshare --net sh -ec ${script} sh ${process.execPath} --input-type=module -e ${ask}`;
   expect(stdout).toBe('false');
 });
