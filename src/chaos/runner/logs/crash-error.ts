@@ -8,6 +8,9 @@ const goFrame = /^\t.*\.(?:go|s):\d+/;
 const pythonFrame = /^ {2}File ".*", line \d+/;
 /** Python prints this, and a blank line, above the trace of an exception that has a cause. */
 const pythonChain = /^(?:During handling of the above exception|The above exception was the direct cause)/;
+/** Python draws a margin beside the traces of an ExceptionGroup, and a rule between them. */
+const groupFrame = /^ +\| {3}File ".*", line \d+/;
+const groupMargin = /^ +(?:\| ?|\+[-+]+.*)/;
 /** Of Node, Rust, Ruby, .NET and the JVM. */
 const indentedFrame = /^\s+(?:at|from) \S/;
 /** A frame as `backtrace_symbols()` or a debugger prints it. */
@@ -28,7 +31,8 @@ export const errorWord =
   /error|exception|fatal|panic|fail|refused|reset|closed|lost|time.?out|timed out|unavailable|terminat/i;
 
 /** Recognizes the stack traces of Node, Go, Rust, Python, Ruby, .NET and the JVM. */
-export function crashErrorOf(lines: readonly string[]): string | undefined {
+export function crashErrorOf(output: readonly string[]): string | undefined {
+  const lines = withoutMargins(output);
   const nearEnd = (pattern: RegExp) =>
     lines.findLastIndex((line, at) => at >= lines.length - trailerLinesMax && pattern.test(line));
   const node = nearEnd(nodeVersion);
@@ -43,7 +47,8 @@ export function crashErrorOf(lines: readonly string[]): string | undefined {
 }
 
 /** Returns the indexes of the frames in the trace that has ended the program, the innermost first. */
-export function crashFramesOf(lines: readonly string[]): readonly number[] {
+export function crashFramesOf(output: readonly string[]): readonly number[] {
+  const lines = withoutMargins(output);
   const traces: number[][] = [];
   for (const [at, line] of lines.entries()) {
     if (![goFrame, pythonFrame, indentedFrame, nativeFrame].some((frame) => frame.test(line))) continue;
@@ -63,7 +68,8 @@ export function crashFramesOf(lines: readonly string[]): readonly number[] {
 }
 
 /** Returns the innermost frame of the last trace that is in the project's own code. `project` is the working folder. */
-export function projectFrameOf(lines: readonly string[], project: string): string | undefined {
+export function projectFrameOf(output: readonly string[], project: string): string | undefined {
+  const lines = withoutMargins(output);
   return crashFramesOf(lines)
     .flatMap((at) => lines[at] ?? [])
     .find((frame) => {
@@ -79,7 +85,8 @@ export function projectFrameOf(lines: readonly string[], project: string): strin
 }
 
 /** Returns the lines up to the end of their last trace, as if the program had ended there. Empty without a trace. */
-export function untilLastTrace(lines: readonly string[]): readonly string[] {
+export function untilLastTrace(output: readonly string[]): readonly string[] {
+  const lines = withoutMargins(output);
   const last = lines.findLastIndex((line) => [goFrame, pythonFrame, indentedFrame].some((frame) => frame.test(line)));
   const nodeEnd = lines.findLastIndex((line) => nodeVersion.test(line));
   if (last >= 0 && nodeEnd > last) return lines.slice(0, nodeEnd + 1);
@@ -92,6 +99,12 @@ export function watcherReportingCrash(output: string): string | null {
   const text = output.replace(/\p{Cc}\[[\d;]*m/gu, '');
   if (/^Failed running '.+'(?:\. Waiting for file changes.*)?$/m.test(text)) return 'node --watch';
   return /^\[nodemon\] app crashed - waiting/m.test(text) ? 'nodemon' : null;
+}
+
+/** Makes plain traces of those of an ExceptionGroup, so that the last task's exception counts. Keeps the indexes of the lines. */
+function withoutMargins(lines: readonly string[]): readonly string[] {
+  const first = lines.findIndex((line) => groupFrame.test(line));
+  return first < 0 ? lines : lines.map((line, at) => (at < first ? line : line.replace(groupMargin, '')));
 }
 
 /** `between` has the lines since the previous frame. Python quotes a whole statement, and a cause belongs to the trace. */

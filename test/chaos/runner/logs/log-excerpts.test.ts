@@ -71,6 +71,22 @@ it.each<[string, readonly string[], readonly string[]]>([
     ['redis.exceptions.ConnectionError: reset', 'File "/shop/worker.py", line 4, in work'],
   ],
   [
+    "a task of Python's TaskGroup",
+    [
+      '  + Exception Group Traceback (most recent call last):',
+      '  |   File "/shop/main.py", line 9, in main',
+      '  | ExceptionGroup: unhandled errors in a TaskGroup (1 sub-exception)',
+      '  +-+---------------- 1 ----------------',
+      '    | Traceback (most recent call last):',
+      '    |   File "/shop/worker.py", line 4, in work',
+      '    |     job = await queue.blpop("mail")',
+      ...library(2, '    |   File "/usr/lib/python3.15/socket.py", line 7, in read'),
+      '    | redis.exceptions.ConnectionError: reset',
+      '    +------------------------------------',
+    ],
+    ['redis.exceptions.ConnectionError: reset', 'File "/shop/worker.py", line 4, in work'],
+  ],
+  [
     'Node',
     [
       'Error: Connection terminated',
