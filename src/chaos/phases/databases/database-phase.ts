@@ -101,12 +101,12 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
 
   #limitsOf(entries: readonly Entry<DatabaseFault>[]): Limits {
     const trials = entries.flatMap((entry) => entry.trial.map((fault) => ({ entry, fault })));
-    const untried = trials.flatMap(({ entry: { state, outcome, detail, essential, exclusion }, fault }) => {
+    const untried = trials.flatMap(({ entry: { state, outcome, detail, essential, exclusion, hasMissed }, fault }) => {
       // The summary names an essential trial, and a client without open connections has none that could go silent.
-      const isTold = (essential !== undefined && exclusion === undefined) || fault.type === 'silence';
+      const isTold = (essential !== undefined && exclusion === undefined) || (fault.type === 'silence' && hasMissed);
       if (state !== 'done' || outcome !== 'not-tried' || isTold) return [];
-      const remedy = exclusion === undefined ? `; it needs an action or a probe that writes to ${fault.server}` : '';
-      return `${nameOf(fault)} was not tried: ${detail}${remedy}`;
+      const remedy = hasMissed ? `; it needs an action or a probe that writes to ${fault.server}` : '';
+      return `${nameOf(fault)} ${fault.type === 'silence' ? 'were' : 'was'} not tried: ${detail}${remedy}`;
     });
     const isUnjudged = ({ entry, fault }: (typeof trials)[number]): boolean =>
       entry.outcome === 'passed' && fault.type === 'silence' && this.#unjudged.has(faultWords(fault));

@@ -271,6 +271,12 @@ it.each([
   },
 );
 
+it('says why silent connections have no verdict', async () => {
+  const undecided: CheckReport = { kind: 'run', outcome: 'inconclusive', code: 'undecided', detail: 'too few samples' };
+  const { caveats } = await search((steps) => (steps.includes('silence') ? [undecided] : []), withAction);
+  expect(caveats).toEqual([expect.stringMatching(/silent connections to db.*not tried: .*too few samples$/)]);
+});
+
 it('repeats an essential failover whose first try had no effect, as on a busy machine', async () => {
   const reports: CheckReport[] = [{ kind: 'run', outcome: 'inconclusive', code: 'undecided', detail: noEffect }];
   const result = await search((steps) => (steps.includes('stale-primary') ? reports.splice(0) : []));
