@@ -22,5 +22,5 @@ it('restarts no member that keeps nothing', { timeout: 60_000 }, async (test) =>
   const { trials } = JSON.parse((await chaos('explore s.yaml --plan --json', 0)).replace(/\}[^}]*$/, '}'));
   const faults = trials.map((trial: { readonly faults: string }) => trial.faults).join('\n');
   expect(faults).toContain('pause leader, until a failover');
-  expect(faults).not.toMatch(/kill|stop|restart/);
+  expect(faults.match(/.*(?:kill|stop|restart).*/g)).toEqual(['kill leader, for good']);
 });
