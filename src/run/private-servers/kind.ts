@@ -100,6 +100,8 @@ export interface Dump {
   readonly template: ServerTemplate;
   /** The databases that have been asked for. Those that development lacks are missing in the copy too. */
   readonly databases: readonly string[];
+  /** The databases that the copy only lists, until their first use. */
+  readonly placeholders?: readonly string[];
   /** The size of the copied data on development's disk. */
   readonly bytes: number;
   /** The login with which the frontend changes the private server, if it needs one. */

@@ -30,6 +30,9 @@ archive_command = 'touch archived'`;
 
 const seed = `create role app login createdb password 'pw'; create role tenant login password 'pw'; create database shop owner app;
 alter role all set work_mem = '5MB'; alter role app set datestyle = 'German'; alter database shop set timezone = 'Europe/Oslo';
+create database jobs owner app template template0 connection limit 7; create database idle;
+\\connect jobs
+set role app; create table queue as select 'mail' as job;
 \\connect template1
 create extension pg_trgm;
 \\connect shop
@@ -50,6 +53,11 @@ select plain(name), price from shops;
 select pg_sleep(60);
 select count(*) >= 0 from pg_stat_statements;
 begin; drop extension citext; rollback;
+select datname, datdba::regrole, encoding, datcollate, datconnlimit, datallowconn from pg_database order by 1;
+create database jobs;
+\\connect jobs
+table queue;
+\\connect shop
 create database fresh;
 \\connect fresh
 select string_agg(word, ' ' order by word) from unnest(array['a', 'B', 'c']) word;
@@ -103,7 +111,7 @@ describe.skipIf(!hasServers)('a private server', { timeout: 180_000 }, () => {
     const files = { '.env': `A=${url.replace('app', 'tenant')}\nDATABASE_URL=${url}`, 'queries.sql': queries };
     const ask = `${programs}/psql -XAt "$DATABASE_URL" < queries.sql 2>&1`;
     const wanted = await inProject(files, `. ./.env; ${ask}`);
-    expect(wanted).toMatch(/^Cafe\|£12.50\nERROR: +canceling statement.*^pg_trgm$/ms);
+    expect(wanted).toMatch(/^Cafe\|£12.50\nERROR: +canceling statement.*^mail$.*^pg_trgm$/ms);
     expect((await test(files, ask)).replace(ownSettings, '')).toBe(wanted.replace(ownSettings, ''));
     const archive = `${programs}/psql -XAt "$DATABASE_URL" -c 'show archive_command'`;
     expect(await test(files, archive)).not.toContain('touch');

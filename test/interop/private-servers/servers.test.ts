@@ -90,21 +90,37 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     expect(await development.checksum()).toBe(before);
   });
 
-  it('copy a database at its first use, but never one whose name the test has created or dropped', async () => {
-    for (const name of ['late', 'dropped', 'created', 'pattern']) {
-      await development.sql(`create database ${name} owner app`);
-      await development.sql(`set role app; create table marks as select '${name}' as mark`, name);
+  it('list every database, and copy one at its first use unless the test has dropped it', async () => {
+    for (const name of ['late', 'dropped', 'renewed', 'existing', 'foreign', 'granted', 'pattern']) {
+      await development.sql(`create database "${name}" owner ${name === 'foreign' ? 'trusted' : 'app'}`);
+      await development.sql(`create table marks as select '${name}' as mark`, name);
     }
     const before = await development.checksum();
-    const command = `ask() { psql -XAt "$1" -c 'table marks' 2>&1 | head -1; }
-      export PGUSER=trusted; psql -Xq shop -c "alter role boss password 'other'"
-      ask late; dropdb dropped; ask dropped; createdb created; ask created; createdb -T pattern clone; ask clone`;
-    const lines = (await test({ '.env': development.dotenv }, command)).split('\n');
-    expect(lines).toEqual(
-      [/^late$/, /"dropped" does not exist/, /"marks" does not exist/, /^pattern$/, /exit 0/].map((line) =>
-        expect.stringMatching(line),
-      ),
+    const listing = await development.sql(
+      "select string_agg(concat_ws(':', datname, datdba::regrole, datcollate), ' ' order by datname) from pg_database",
     );
+    const command = `ask() { psql -XAt "$1" -c "\${2:-table marks}" 2>&1 | head -1; }
+      export PGUSER=trusted; psql -Xq shop -c "alter role boss password 'other'"
+      ask shop "select string_agg(concat_ws(':', datname, datdba::regrole, datcollate), ' ' order by datname) from pg_database"
+      ask late; dropdb dropped; ask dropped; dropdb renewed; createdb renewed; ask renewed
+      createdb existing 2>&1 || true; ask existing
+      ask ${url}/shop 'drop database "foreign"'; ask foreign
+      psql -Xq shop -c 'select from orders where false; grant create on database late, granted to reused' >/dev/null
+      ask granted "select has_database_privilege('reused', 'granted', 'create')"
+      createdb -T pattern clone; ask clone`;
+    expect((await test({ '.env': development.dotenv }, command)).split('\n')).toEqual([
+      listing,
+      'late',
+      expect.stringContaining('"dropped" does not exist'),
+      expect.stringContaining('"marks" does not exist'),
+      expect.stringContaining('"existing" already exists'),
+      'existing',
+      expect.stringContaining('must be owner'),
+      'foreign',
+      't',
+      'pattern',
+      'exit 0',
+    ]);
     expect(await development.checksum()).toBe(before);
   });
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { copiedBytesMax, sizeRefusal } from '../../../src/run/private-servers/archive.ts';
 import { loginIn } from '../../../src/run/private-servers/logins.ts';
 import { loadProblem } from '../../../src/run/private-servers/postgres/load.ts';
-import { databaseStatement } from '../../../src/run/private-servers/postgres/wire.ts';
+import { databaseUse } from '../../../src/run/private-servers/postgres/wire.ts';
 import { movedCommand, movedVariables } from '../../../src/supervisor/services/moved-addresses.ts';
 
 const moves = [{ from: { host: 'localhost', port: 5432 }, to: { host: '127.0.0.1', port: 9 } }];
@@ -50,12 +50,15 @@ it.for([
 });
 
 it.for([
-  ['DROP DATABASE IF EXISTS "My ""Shop"""', { verb: 'drop', name: 'My "Shop"', other: null }],
-  ['/* a */ -- b\n create database Copy with template = shop;', { verb: 'create', name: 'copy', other: 'shop' }],
-  ['alter database shop rename to "old"', { verb: 'alter', name: 'shop', other: 'old' }],
-  ["insert into notes values ('drop database shop')", null],
-] as const)('%s is read as %j', ([sql, statement]) => {
-  expect(databaseStatement(sql)).toEqual(statement);
+  ['DROP DATABASE IF EXISTS "My ""Shop"""', { dropped: 'My "Shop"' }],
+  ['/* a */ -- b\n create database Copy with template = shop;', { created: 'copy', used: ['shop'] }],
+  ['alter database shop rename to "old"', { used: ['shop'], created: 'old' }],
+  ['select 1; GRANT ALL ON DATABASE a, "B, c" TO d; alter database e set work_mem = 64', { used: ['a', 'B, c', 'e'] }],
+  ['select datname from pg_catalog.pg_database', {}],
+  ["insert into notes values ('drop database shop')", {}],
+  ['select current_database()', null],
+] as const)('%s is read as %j', ([sql, use]) => {
+  expect(databaseUse(sql)).toEqual(use && { used: [], created: null, dropped: null, ...use });
 });
 
 it('earlier copies count for the limit', () => {

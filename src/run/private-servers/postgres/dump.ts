@@ -10,6 +10,7 @@ import { finished } from '../place.ts';
 import { inPrivateFolder } from '../server-process.ts';
 import { accessPostgres, type PostgresAccess } from './access.ts';
 import { loadOptions, loadProblem, psql, sendDatabases } from './load.ts';
+import { placeholdersScript } from './placeholders.ts';
 import { loginRemedy } from './query.ts';
 import { readSettings } from './settings.ts';
 import { inspectDatabase, inspectServer, type ServerFacts, type SourceDatabase } from './source.ts';
@@ -45,7 +46,7 @@ export async function dump(
   if (!facts.ok) return facts;
   if (!settings.ok) return settings;
   if (!roles.ok) return roles;
-  const { founder, databases } = facts.value;
+  const { founder, databases, others } = facts.value;
   // A URL may name a database that the test creates.
   const missing = logins.databases?.find((name) => !databases.some((database) => database.name === name));
   if (missing !== undefined)
@@ -64,7 +65,7 @@ export async function dump(
   const bytes = databases.reduce((sum, database) => sum + database.bytes, 0);
   const { values, unread } = settings.value;
   const input = await archiveOf(place, loaderScript(facts.value, values), loadProblem, (sink) => {
-    sink.write(rolesScript(roles.value, admin, values['lc_messages']));
+    sink.write(rolesScript(roles.value, admin, values['lc_messages']) + placeholdersScript(others));
     return sendDatabases(sources, bytes, sink, onProgress);
   });
   if (!input.ok) return input;
@@ -79,6 +80,7 @@ export async function dump(
       stopSignal: 'QUIT',
     },
     databases: names,
+    placeholders: others.map(({ name }) => name),
     bytes,
     admin,
     unread: [

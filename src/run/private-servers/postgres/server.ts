@@ -14,8 +14,8 @@ import { LateCopies } from './late-copies.ts';
 import { offersTls } from './login.ts';
 import {
   authenticationCodes,
-  type DatabaseStatement,
-  databaseStatement,
+  type DatabaseUse,
+  databaseUse,
   fatalError,
   int32,
   message,
@@ -146,10 +146,9 @@ class Frontend {
     const presented = admission.login.password;
     if (presented === '') {
       // Development needs no password of it. If it does not exist, this fails too.
-      await this.#copiesOf(running).run(async (sink) => {
-        sink.write(`alter role ${escapeIdentifier(startup.user)} password ${escapeLiteral(own)};\n`);
-        return ok(undefined);
-      });
+      await this.#copiesOf(running).query(
+        `alter role ${escapeIdentifier(startup.user)} password ${escapeLiteral(own)}`,
+      );
     }
     attempt = await authenticate(running, startup, presented || own);
     if (attempt.isAccepted || admission.error === null) return attempt.server;
@@ -204,14 +203,14 @@ async function readBody(stream: Duplex): Promise<Buffer> {
 }
 
 /** Holds the client's messages while `prepareFor` runs. The stream fails if that does. */
-function statementFilter(prepareFor: (statement: DatabaseStatement) => Promise<Result<void, string>>): Transform {
+function statementFilter(prepareFor: (use: DatabaseUse) => Promise<Result<unknown, string>>): Transform {
   let rest: Buffer = Buffer.alloc(0);
   /** How many bytes of the last message are still to come. */
   let missing = 0;
   return new Transform({
     transform(chunk: Buffer, _, done) {
       const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-      const statements: DatabaseStatement[] = [];
+      const uses: DatabaseUse[] = [];
       let at = missing;
       while (at + 5 <= bytes.length) {
         const [type, end] = [String.fromCharCode(bytes[at] ?? 0), at + 1 + Math.max(4, bytes.readUInt32BE(at + 1))];
@@ -219,13 +218,13 @@ function statementFilter(prepareFor: (statement: DatabaseStatement) => Promise<R
         if (isRead && end > bytes.length) break;
         // A Parse message begins with the name of its statement.
         const sql = isRead ? bytes.toString('utf8', at + 5, end).split('\0')[type === 'P' ? 1 : 0] : undefined;
-        const statement = sql === undefined ? null : databaseStatement(sql);
-        if (statement !== null) statements.push(statement);
+        const use = sql === undefined ? null : databaseUse(sql);
+        if (use !== null) uses.push(use);
         at = end;
       }
       [rest, missing] = [bytes.subarray(at), Math.max(0, at - bytes.length)];
-      if (statements.length === 0) return done(null, bytes.subarray(0, at));
-      Promise.all(statements.map(prepareFor)).then(
+      if (uses.length === 0) return done(null, bytes.subarray(0, at));
+      Promise.all(uses.map(prepareFor)).then(
         (results) =>
           done(results.every((result) => result.ok) ? null : new Error('the test is refused'), bytes.subarray(0, at)),
         done,

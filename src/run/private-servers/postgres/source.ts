@@ -21,6 +21,9 @@ const refusedExtensions = ['dblink', 'pg_cron', 'timescaledb'];
 /** Smaller ids are those of the objects that initdb has created. */
 const firstUserOid = 16_384;
 
+const initialDatabases = ['postgres', 'template0', 'template1'];
+const idColumns = ['oid', 'datdba', 'datacl', 'dattablespace', 'datfrozenxid', 'datminmxid', 'datlastsysoid'];
+
 const serverSchema = z.object({
   /** The superuser that initdb has created. */
   founder: z.string(),
@@ -35,6 +38,8 @@ const serverSchema = z.object({
     datlocale: z.string().nullish(),
   }),
   databases: z.array(z.object({ name: z.string(), owner: z.string(), bytes: z.number() })),
+  /** The other databases that initdb does not create. `columns` has those of pg_database that hold no id. */
+  others: z.array(z.object({ name: z.string(), owner: z.string(), columns: z.record(z.string(), z.unknown()) })),
 });
 
 const databaseSchema = z.object({
@@ -57,7 +62,10 @@ export async function inspectServer(
     'template', (select to_jsonb(d) || jsonb_build_object('encoding', pg_encoding_to_char(encoding)) from pg_database d where datname = 'template1'),
     'databases', (select coalesce(json_agg(json_build_object('name', datname, 'owner', pg_get_userbyid(datdba),
         'bytes', case when has_database_privilege(oid, 'connect') then pg_database_size(oid) else 0 end)), '[]')
-      from pg_database where datallowconn and datname = any (${textArray(names)})))`;
+      from pg_database where datallowconn and datname = any (${textArray(names)})),
+    'others', (select coalesce(json_agg(json_build_object('name', datname, 'owner', pg_get_userbyid(datdba),
+        'columns', to_jsonb(d) - ${textArray(idColumns)})), '[]')
+      from pg_database d where datallowconn and datname <> all (${textArray([...names, ...initialDatabases])})))`;
   const facts = await query(reader, reader.database, sql, serverSchema);
   return facts.ok && facts.value.isStandby ? err('it is a standby, and a copy would not follow its primary') : facts;
 }

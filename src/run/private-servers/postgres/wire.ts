@@ -21,11 +21,13 @@ export interface ServerError {
   readonly message: string;
 }
 
-export interface DatabaseStatement {
-  readonly verb: 'create' | 'drop' | 'alter';
-  readonly name: string;
-  /** The template of `create`, or the new name of `alter`. */
-  readonly other: string | null;
+/** What a query does to whole databases. */
+export interface DatabaseUse {
+  /** It alters them, grants rights on them, or takes them as a template. */
+  readonly used: readonly string[];
+  /** Also the new name of a renamed one. */
+  readonly created: string | null;
+  readonly dropped: string | null;
 }
 
 export function int32(value: number): Buffer {
@@ -57,19 +59,31 @@ export function parseStartup(body: Buffer): Startup {
 
 const gap = String.raw`(?:\s|--[^\n]*\n|/\*(?:(?!\*/)[^])*\*/)`;
 const identifier = String.raw`"(?:[^"]|"")+"|'[^']+'|[\w$\u0080-\uffff]+`;
-const statement = new RegExp(
-  `^${gap}*(create|drop|alter)${gap}+database${gap}*(?:if${gap}+exists${gap}*)?(${identifier})([^]*)`,
+/** CREATE and DROP DATABASE must stand alone, whereas the others may follow any statement. */
+const createOrDrop = new RegExp(
+  `^${gap}*(create|drop)${gap}+database${gap}*(?:if${gap}+exists${gap}*)?(${identifier})(?:[^]*?\\btemplate\\b\\s*=?\\s*(${identifier}))?`,
   'i',
 );
-const otherName = new RegExp(String.raw`\b(?:template\b\s*=?|rename\s+to\b)\s*(${identifier})`, 'i');
+const alterOrGrant = new RegExp(
+  String.raw`\b(?:alter|on|in)\s+database\b\s*((?:(?:${identifier})\s*,\s*)*(?:${identifier}))(?:\s*rename\s+to\b\s*(${identifier}))?`,
+  'gi',
+);
 
-/** Reads the first statement only, because CREATE and DROP DATABASE must stand alone. */
-export function databaseStatement(sql: string): DatabaseStatement | null {
-  const [, word, name, rest = ''] = statement.exec(sql) ?? [];
-  const verb = (['create', 'drop', 'alter'] as const).find((one) => one === word?.toLowerCase());
-  if (verb === undefined || name === undefined) return null;
-  const [, other] = otherName.exec(rest) ?? [];
-  return { verb, name: unquoted(name), other: other === undefined ? null : unquoted(other) };
+/** Returns null unless the query may read or change the list of databases. */
+export function databaseUse(sql: string): DatabaseUse | null {
+  if (!/\b(?:pg_)?database\b/i.test(sql)) return null;
+  const [, verb, name, template] = createOrDrop.exec(sql) ?? [];
+  if (name !== undefined)
+    return verb?.toLowerCase() === 'drop'
+      ? { used: [], created: null, dropped: unquoted(name) }
+      : { used: template === undefined ? [] : [unquoted(template)], created: unquoted(name), dropped: null };
+  const clauses = [...sql.matchAll(alterOrGrant)];
+  const [newName] = clauses.flatMap(([, , renamed]) => renamed ?? []);
+  return {
+    used: clauses.flatMap(([, names = '']) => names.match(new RegExp(identifier, 'g')) ?? []).map(unquoted),
+    created: newName === undefined ? null : unquoted(newName),
+    dropped: null,
+  };
 }
 
 function unquoted(name: string): string {
