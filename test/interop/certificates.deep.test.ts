@@ -8,7 +8,13 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { remoteAlertText } from '../../src/base/certificates/alerts.ts';
 import { judgedContext } from '../../src/base/certificates/handshake.ts';
 import { has, type Made, make, named, pairOf, pemOf } from '../support/any-certificate.ts';
-import { type CertificateCase, certificateCases, exampleHost, timeless } from '../support/certificate-cases.ts';
+import {
+  type CertificateCase,
+  certificateCases,
+  exampleHost,
+  type Role,
+  timeless,
+} from '../support/certificate-cases.ts';
 import { scratchFolder } from '../support/clusters.ts';
 import { startCluster } from '../support/lenient-cluster.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
@@ -32,6 +38,11 @@ function flagsFor(chain: readonly [Made, ...Made[]], trusted: readonly Made[]): 
     writeFileSync(join(folder, name), content);
     return ['', 'peer-'].map((side) => `--${side}${name}-file=${join(folder, name)}`);
   });
+}
+
+/** An IPv4-mapped address depends on etcd's compiler: Go 1.27 refuses it, whereas earlier versions and the bundled programs accept it. */
+function comparedCases(role: Role): readonly CertificateCase[] {
+  return certificateCases(role).filter(({ title }) => title !== 'names: its address mapped into IPv6');
 }
 
 const trustedBy = (cases: readonly CertificateCase[]) => [root, ...cases.flatMap(({ trusted }) => trusted)];
@@ -85,14 +96,14 @@ describe.skipIf(etcd === '')('certificates of clients (needs REAL_ETCD_DIR)', ()
   }
 
   it('are judged alike, on the client port with TLS 1.3 and on the peer port with TLS 1.2', async () => {
-    const cases = certificateCases('client');
+    const cases = comparedCases('client');
     const real = await outcomesAt(etcd, cases);
     expectListed(cases, real.client);
     expect(await outcomesAt(bundledEtcd, cases)).toEqual(real);
   });
 
   it('are compared alike with an allowed host name', async () => {
-    const cases = certificateCases('server').filter(({ host }) => host === exampleHost);
+    const cases = comparedCases('server').filter(({ host }) => host === exampleHost);
     const flags = ['client', 'peer'].map((side) => `--${side}-cert-allowed-hostname=${exampleHost}`);
     const real = await outcomesAt(etcd, cases, ...flags);
     expectListed(
@@ -104,7 +115,7 @@ describe.skipIf(etcd === '')('certificates of clients (needs REAL_ETCD_DIR)', ()
 });
 
 describe.skipIf(etcd === '' || etcdctl === '')('certificates of servers (needs REAL_ETCD_DIR)', () => {
-  const cases = certificateCases('server').filter(({ host }) => host !== exampleHost);
+  const cases = comparedCases('server').filter(({ host }) => host !== exampleHost);
 
   /** Starts a server for each case. `dial` returns the errors of a program for their URLs, each with its port. */
   async function outcomesOf(dial: (urls: readonly string[]) => Promise<readonly string[]>): Promise<Outcomes> {
