@@ -26,7 +26,11 @@ import { run } from '../support/real-etcd.ts';
 import { runTool } from '../support/tool-host.ts';
 
 const txn = (input: string, format = 'simple'): Step => ({ line: `txn -w ${format}`, input });
-const from = (asks: 'nobody' | 'both', line: string): Step => ({ line: `${line} --command-timeout=200ms`, asks });
+/** With `both`, a member must respond within the timeout, also on a busy machine. */
+const from = (asks: 'nobody' | 'both', line: string): Step => ({
+  line: `${line} --command-timeout=${asks === 'both' ? '2s' : '200ms'}`,
+  asks,
+});
 
 /** Ordered, because each command finds what those before it have left. */
 const keys: readonly (string | Step)[] = [

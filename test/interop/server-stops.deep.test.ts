@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
+import { until } from '../support/until.ts';
 import { commandForms, StoppedRun, ways } from '../support/ways-to-stop.ts';
 
 const python = '/usr/bin/python3';
@@ -124,12 +125,19 @@ it.for(Object.entries(listeningServers))(
     const way = ways['Ctrl-C'] ?? expect.unreachable();
     const run = new StoppedRun(way, { server: { command } }, { ...files, ...configurations });
     // A server may lose a signal while it loads its application.
-    await run.until(
-      () => existsSync(join(run.cwd, 'server.sock')) && new RegExp(readyLines[program] ?? '').test(run.screen),
+    await run.until(() => new RegExp(readyLines[program] ?? '').test(run.screen));
+    // The file of a socket exists before its server listens.
+    const connection = await until(
+      () => {
+        const socket = connect(join(run.cwd, 'server.sock')).on('error', () => {});
+        return once(socket, 'connect').then(
+          () => socket,
+          () => null,
+        );
+      },
+      { everyMs: 20 },
     );
-    const connection = connect(join(run.cwd, 'server.sock')).on('error', () => {});
     onTestFinished(() => void connection.destroy());
-    await once(connection, 'connect');
     await way.stop(run);
     await run.until(() => /server.*\| .*(?:exited with code|terminated by)/.test(run.screen));
     expect(run.screen).not.toContain('SIGKILL');
