@@ -29,7 +29,8 @@ const searches = [
 ];
 
 await using development = await startDevelopment(1);
-await development.sql('set role app; create table purchases (id text); create table mails (id text primary key)');
+await development.sql(`set role app; create table purchases (id text, created timestamptz default now());
+  create table mails (id text primary key)`);
 for (const { title, mended, args } of searches) {
   const project = mkdtempSync(join(tmpdir(), 'clusterctl-bench-'));
   try {

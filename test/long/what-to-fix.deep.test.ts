@@ -26,7 +26,8 @@ describe.skipIf(!hasDevelopmentServers)('a shop with five things to fix', () => 
   let development: Development;
   beforeAll(async () => {
     development = await startDevelopment(1);
-    await development.sql('set role app; create table purchases (id text); create table mails (id text primary key)');
+    await development.sql(`set role app; create table purchases (id text, created timestamptz default now());
+      create table mails (id text primary key)`);
   });
   afterAll(() => development[Symbol.asyncDispose]());
 

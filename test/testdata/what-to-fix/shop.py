@@ -70,7 +70,10 @@ def work(queue):
             queue.lrem("running", 1, order)
     elif "outbox" in mended:
         with psycopg.connect(database, autocommit=True) as db:
-            unsent = db.execute("select id from purchases except select id from mails").fetchall()
+            # A newer order is probably about to be queued. Sending it too would make the calls of an action vary.
+            unsent = db.execute(
+                "select id from purchases where created < now() - interval '0.5 s' except select id from mails"
+            ).fetchall()
         for (order,) in unsent:
             send(order)
 
