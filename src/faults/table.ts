@@ -16,6 +16,7 @@ import { kill } from './kinds/kill.ts';
 import { limit } from './kinds/limit.ts';
 import { loss } from './kinds/loss.ts';
 import { moveLeader } from './kinds/move-leader.ts';
+import { offline } from './kinds/offline.ts';
 import { outdate } from './kinds/outdate.ts';
 import { partition } from './kinds/partition.ts';
 import { pause } from './kinds/pause.ts';
@@ -42,6 +43,7 @@ const table = [
   moveLeader,
   elect,
   partition,
+  offline,
   delay,
   loss,
   rate,

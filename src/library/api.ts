@@ -36,7 +36,7 @@ export interface ClusterOptions {
   readonly tls?: boolean;
   /**
    * Puts a relay between the processes, so that faults can hit the links of any of them, and of clients from
-   * `endpointsOf()`.
+   * `endpointsOf()`. `offline()` needs it.
    */
   readonly links?: boolean;
   /** Traces real members and the processes with a `data` folder, for `disk()` and `loseUnsynced`. Needs Linux. */
@@ -81,7 +81,7 @@ export interface Certificates {
 
 export interface Member {
   readonly name: string;
-  /** The URL for clients. */
+  /** The URL for clients. With `links: true`, it leads through the relay, and differs from that in the member list. */
   readonly endpoint: string;
   /** The folder of its data, or null if it is not known, as for an etcd that a script starts. */
   readonly dataDir: string | null;
@@ -362,6 +362,11 @@ export interface Cluster extends AsyncDisposable {
    */
   elect(target: Target): Promise<boolean>;
   partition(shape: PartitionShape, options?: PartitionOptions): Promise<Fault>;
+  /**
+   * Makes these members and processes silent for all others, as if their machine were gone. That includes the clients
+   * of `endpoints`. Needs `links: true`.
+   */
+  offline(targets: Target | readonly Target[], options?: FaultOptions & Pick<MessageOptions, 'flap'>): Promise<Fault>;
   /** Delays messages by this time. */
   delay(by: Time, options?: LinkOptions & { readonly jitter?: Time }): Promise<Fault>;
   /** Loses this share of the messages, from 0 to 1. */

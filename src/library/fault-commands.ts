@@ -55,6 +55,10 @@ function partitionOf(shape: PartitionShape): CommandOf<'partition'>['partition']
   return { type: leader === 'outbound' || leader === 'inbound' ? `leader-${leader}` : leader };
 }
 
+export function offlineFault(targets: Target | readonly Target[], options: MessageOptions): FaultCommand {
+  return { type: 'offline', targets: [targets].flat(), ...flapping(options) };
+}
+
 export function delayFault(by: Time, options: LinkOptions & { readonly jitter?: Time }): FaultCommand {
   const { jitter = 0, messages = null } = options;
   return {

@@ -13,6 +13,7 @@ import { TestJudge } from '../chaos/runner/test-judge.ts';
 import { keptCertificates } from '../run/certificates.ts';
 import { firstCluster } from '../run/first-cluster.ts';
 import { closeQuickly, withHeadlessRun } from '../run/headless.ts';
+import { testEndpoint } from '../run/own-addresses.ts';
 import { etcdOptionOf } from '../run/process-endpoint.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Resets } from '../run/reset.ts';
@@ -22,8 +23,8 @@ import { besideRunEnv } from '../run/variables.ts';
 import { controlFolder, socketPath } from '../supervisor/control/path.ts';
 import { runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
-import type { ClusterErrorCode, Member } from './api.ts';
-import type { ClusterRequest, HostQuery, HostReady, HostReply, HostRequest } from './host-protocol.ts';
+import type { ClusterErrorCode } from './api.ts';
+import type { ClusterRequest, HostMember, HostQuery, HostReady, HostReply, HostRequest } from './host-protocol.ts';
 import { SummaryRecorder } from './summary-recorder.ts';
 
 /** Makes this process a host. `inProcess` starts members as objects; with null the members are processes. */
@@ -134,6 +135,7 @@ function serveQueries(run: Run, summary: SummaryRecorder, ofRun: Qualifier[]): (
   const judge = new TestJudge(run, historyClock, 'summary() has its last lines');
   const replyTo = async (query: HostQuery): Promise<HostReply> => {
     if (query.type === 'summary') return { type: 'summary', text: summary.text() };
+    if (query.type === 'members') return { type: 'members', id: query.id, members: await membersOf(run) };
     if (query.type === 'gaps') return { type: 'gaps', id: query.id, verdict: judge.judgeGaps(query.load) };
     if (query.event.type === 'ended') await run.lookForHarm();
     const found = await judge.judge(query.event);
@@ -154,7 +156,7 @@ function isQuery(message: unknown): message is HostQuery {
     typeof message === 'object' &&
     message !== null &&
     'type' in message &&
-    (message.type === 'judge' || message.type === 'gaps' || message.type === 'summary')
+    (message.type === 'judge' || message.type === 'gaps' || message.type === 'members' || message.type === 'summary')
   );
 }
 
@@ -164,8 +166,7 @@ function isQuery(message: unknown): message is HostQuery {
  */
 async function serve(run: Run, summary: SummaryRecorder, ready: HostReady): Promise<HostEnd> {
   const ended = run.ended.then(() => 'gone' as const);
-  const specs = () => run.supervisor.processes.map(({ spec }) => spec);
-  const first = specs();
+  const first = run.supervisor.processes.map(({ spec }) => spec);
   let resets: Resets | null = null;
   try {
     for (let reply: HostReply = ready; ;) {
@@ -180,7 +181,7 @@ async function serve(run: Run, summary: SummaryRecorder, ready: HostReady): Prom
       const done = await unlessInterrupted(resets.reset(request));
       if (done === 'gone') return { type: 'over' };
       if ('type' in done) return { type: 'closed' };
-      reply = { type: 'reset', problem: done.ok ? null : done.error, members: await membersOf(specs()) };
+      reply = { type: 'reset', problem: done.ok ? null : done.error, members: await membersOf(run) };
     }
   } finally {
     resets?.close();
@@ -229,17 +230,20 @@ async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady,
     type: 'ready',
     stateDir,
     control: folder.ok ? socketPath(folder.value, run.source) : '',
-    members: await membersOf(specs),
+    members: await membersOf(run),
     load: await firstCluster(run),
     tls,
     variables: { ...besideRunEnv(specs, stateDir), ...run.callerEnvironment() },
   };
 }
 
-async function membersOf(specs: readonly ProcessSpec[]): Promise<readonly Member[]> {
-  const members = specs.map(async (spec) =>
-    spec.endpoint === null ? [] : [{ name: spec.name, endpoint: spec.endpoint.url, dataDir: await dataDirOf(spec) }],
-  );
+async function membersOf({ supervisor, relay }: Run): Promise<readonly HostMember[]> {
+  const members = supervisor.processes.map(async ({ spec }) => {
+    if (spec.endpoint === null) return [];
+    const [name, directEndpoint] = [spec.name, spec.endpoint.url];
+    const endpoint = await testEndpoint(name, directEndpoint, relay);
+    return [{ name, endpoint, directEndpoint, dataDir: await dataDirOf(spec) }];
+  });
   return (await Promise.all(members)).flat();
 }
 

@@ -16,7 +16,7 @@ import { messageOf } from '../base/thrown.ts';
 import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
 import type { ResetRequest } from '../run/reset.ts';
 import { ClusterError } from './api.ts';
-import type { ClusterRequest, HostQuery, HostReply, HostRequest } from './host-protocol.ts';
+import type { ClusterRequest, HostMember, HostQuery, HostReply, HostRequest } from './host-protocol.ts';
 import { clearTimeout, setTimeout } from './real-time.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
@@ -57,7 +57,7 @@ export class HostProcess {
   #summary = '';
   #hasServed = false;
   #holds = 0;
-  #lastJudgeId = 0;
+  #lastQueryId = 0;
   #lastVerb: 'ref' | 'unref' = 'ref';
   /** The callbacks that wait for a reply. */
   readonly #waiting = new Set<(reply: HostReply | null) => void>();
@@ -137,7 +137,7 @@ export class HostProcess {
   /** Resolves to the qualifiers that follow from an event of a test. There are none if the cluster ends meanwhile. */
   async judge(event: TestEvent): Promise<readonly Qualifier[]> {
     this.#hold(true);
-    const reply = await this.#ask({ type: 'judge', id: ++this.#lastJudgeId, event });
+    const reply = await this.#ask({ type: 'judge', id: ++this.#lastQueryId, event });
     this.#hold(false);
     return reply?.type === 'judged' ? reply.qualifiers : [];
   }
@@ -145,9 +145,17 @@ export class HostProcess {
   /** Resolves to null if the cluster ends meanwhile. */
   async judgeGaps(load: LoadGaps): Promise<GapVerdict | null> {
     this.#hold(true);
-    const reply = await this.#ask({ type: 'gaps', id: ++this.#lastJudgeId, load });
+    const reply = await this.#ask({ type: 'gaps', id: ++this.#lastQueryId, load });
     this.#hold(false);
     return reply?.type === 'gaps' ? reply.verdict : null;
+  }
+
+  /** Resolves to null if the cluster ends meanwhile. */
+  async members(): Promise<readonly HostMember[] | null> {
+    this.#hold(true);
+    const reply = await this.#ask({ type: 'members', id: ++this.#lastQueryId });
+    this.#hold(false);
+    return reply?.type === 'members' ? reply.members : null;
   }
 
   /** Resolves to the summary of the cluster, or to the last one if the host has ended. Empty if there is none. */

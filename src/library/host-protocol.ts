@@ -24,6 +24,7 @@ export type HostRequest =
 export type HostQuery =
   | { readonly type: 'judge'; readonly id: number; readonly event: TestEvent }
   | { readonly type: 'gaps'; readonly id: number; readonly load: LoadGaps }
+  | { readonly type: 'members'; readonly id: number }
   | { readonly type: 'summary' };
 
 export interface ClusterRequest {
@@ -60,13 +61,19 @@ export interface WantedCluster {
 export type HostReply =
   | HostReady
   | { readonly type: 'failed'; readonly code: ClusterErrorCode }
-  | { readonly type: 'reset'; readonly problem: ResetProblem | null; readonly members: readonly Member[] }
+  | { readonly type: 'reset'; readonly problem: ResetProblem | null; readonly members: readonly HostMember[] }
+  | { readonly type: 'members'; readonly id: number; readonly members: readonly HostMember[] }
   | { readonly type: 'judged'; readonly id: number; readonly qualifiers: readonly Qualifier[] }
   | { readonly type: 'gaps'; readonly id: number; readonly verdict: GapVerdict }
   /** Also sent without a query, when a cluster ends. `isRefused`: the cluster has ended to protect development or its data. */
   | { readonly type: 'summary'; readonly text: string; readonly isRefused?: boolean }
   /** Nothing of the cluster is left. */
   | { readonly type: 'closed' };
+
+export interface HostMember extends Member {
+  /** The member's own URL. It equals `endpoint` unless that leads through the relay. */
+  readonly directEndpoint: string;
+}
 
 export interface HostReady {
   readonly type: 'ready';
@@ -75,7 +82,7 @@ export interface HostReady {
   /** The path of the control socket. */
   readonly control: string;
   /** The etcds of the run, with the URLs for their clients. */
-  readonly members: readonly Member[];
+  readonly members: readonly HostMember[];
   /** Where a load finds its cluster. */
   readonly load: LoadTarget;
   /** The certificates for clients, if the cluster uses TLS. */

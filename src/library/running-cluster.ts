@@ -38,6 +38,7 @@ import {
   type Load,
   type LoadOptions,
   type Member,
+  type MessageOptions,
   type PartitionOptions,
   type PartitionShape,
   type PassedCheck,
@@ -59,11 +60,13 @@ import {
   diskFault,
   killFault,
   lossFault,
+  offlineFault,
   partitionFault,
   processFault,
   rateFault,
   starveFault,
 } from './fault-commands.ts';
+import type { HostMember } from './host-protocol.ts';
 import { requireKnown } from './known-options.ts';
 import { untilMembersListen } from './member-ports.ts';
 import { writtenSince } from './process-log.ts';
@@ -105,7 +108,7 @@ export class RunningCluster implements Cluster {
   readonly tls: Certificates | null;
   readonly #supervisor: SupervisorProcess;
   readonly #warnings: Warnings;
-  #members: readonly Member[];
+  #members: readonly HostMember[];
   #load: Promise<CheckedLoad> | null = null;
   /** Until a load is judged, no other load may begin, because both loads would write to the same file. */
   #isChecking = false;
@@ -124,7 +127,7 @@ export class RunningCluster implements Cluster {
   }
 
   get members(): readonly Member[] {
-    return this.#members;
+    return this.#members.map(({ directEndpoint, ...member }) => member);
   }
 
   get endpoints(): readonly string[] {
@@ -133,9 +136,12 @@ export class RunningCluster implements Cluster {
 
   get env(): Readonly<Record<string, string>> {
     const { variables } = this.#supervisor.ready;
-    return this.members.length === 0
-      ? variables
-      : { ...variables, [endpointsVariable]: endpointsValue(this.endpoints) };
+    if (this.members.length === 0) return variables;
+    const updated = (urls: string) => urls.replace(/[^,]+/g, (url) => this.#memberFirstAt(url)?.endpoint ?? url);
+    return {
+      ...Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, updated(value)])),
+      [endpointsVariable]: endpointsValue(this.endpoints),
+    };
   }
 
   async endpointsOf(name: string): Promise<readonly string[]> {
@@ -235,6 +241,14 @@ export class RunningCluster implements Cluster {
     });
     requireKnown('partition()', options, { ...messageKeys, mode: true });
     return this.#inject(partitionFault(shape, options));
+  }
+
+  async offline(
+    targets: Target | readonly Target[],
+    options: FaultOptions & Pick<MessageOptions, 'flap'> = {},
+  ): Promise<Fault> {
+    requireKnown('offline()', options, { for: true, flap: true });
+    return this.#inject(offlineFault(targets, options));
   }
 
   async delay(by: Time, options: LinkOptions & { readonly jitter?: Time } = {}): Promise<Fault> {
@@ -369,7 +383,7 @@ export class RunningCluster implements Cluster {
     const { load, stateDir } = this.#supervisor.ready;
     const target = { ...load, endpoints: this.#endpointsOfLoad() };
     const cluster = {
-      members: () => this.#members,
+      members: () => this.#members.map((member) => ({ ...member, endpoint: member.directEndpoint })),
       hasFaults: async () => (await this.#execute({ type: 'list' })).faults.length > 0,
     };
     this.#load = this.#changes.track(() => running.then(() => CheckedLoad.start(target, cluster, stateDir, options)));
@@ -495,7 +509,7 @@ export class RunningCluster implements Cluster {
   async #requireMembers(load: CheckedLoad): Promise<void> {
     const { observation } = await this.#supervisor.ask({ command: 'observation' });
     if (observation === undefined) return;
-    const loaded = this.#members.filter(({ endpoint }) => this.#endpointsOfLoad().includes(endpoint));
+    const loaded = this.#members.filter(({ directEndpoint }) => this.#endpointsOfLoad().includes(directEndpoint));
     const removed = removedMembers(observation);
     const dead = observation.processes.find(
       ({ name, state, exit }) =>
@@ -565,20 +579,19 @@ export class RunningCluster implements Cluster {
 
   /** Takes over the new address of a member, also if its replacement has failed halfway. */
   async #followMove(): Promise<void> {
-    const { observation } = await this.#supervisor.ask({ command: 'observation' });
-    this.#members = this.#members.map((member) => {
-      const endpoint = observation?.processes.find(({ name }) => name === member.name)?.member?.clientUrl;
-      return { ...member, endpoint: endpoint || member.endpoint };
-    });
+    this.#members = (await this.#supervisor.members()) ?? this.#members;
     (await this.#load?.catch(() => null))?.thread.updateEndpoints();
   }
 
+  /** The load checks etcd, and so bypasses the relay. */
   #endpointsOfLoad(): readonly string[] {
-    const { members, load } = this.#supervisor.ready;
-    return load.endpoints.map((first) => {
-      const name = members.find(({ endpoint }) => endpoint === first)?.name;
-      return this.#members.find((member) => member.name === name)?.endpoint ?? first;
-    });
+    return this.#supervisor.ready.load.endpoints.map((first) => this.#memberFirstAt(first)?.directEndpoint ?? first);
+  }
+
+  /** Returns the member, as it is now, that had this URL of its own at the start. */
+  #memberFirstAt(url: string): HostMember | undefined {
+    const first = this.#supervisor.ready.members.find(({ directEndpoint }) => directEndpoint === url);
+    return this.#members.find(({ name }) => name === first?.name);
   }
 
   /** Tells whether a fault has shown its effect, also if the fault is over. */

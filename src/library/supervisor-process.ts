@@ -5,9 +5,9 @@ import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge
 import type { ResetRequest } from '../run/reset.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { AnyRequest, ControlReply } from '../supervisor/control/protocol.ts';
-import { ClusterError, type Member } from './api.ts';
+import { ClusterError } from './api.ts';
 import { type HostProcess, type HostProgram, takeHost } from './host-process.ts';
-import type { ClusterRequest, HostReady } from './host-protocol.ts';
+import type { ClusterRequest, HostMember, HostReady } from './host-protocol.ts';
 
 /**
  * Starts a cluster, whose processes get `env` besides the environment of this process. Resolves when everything is
@@ -56,12 +56,17 @@ export class SupervisorProcess {
   }
 
   /** Empties the cluster, and resolves to its members. There can be one reset at a time. */
-  async reset(request: ResetRequest): Promise<readonly Member[]> {
+  async reset(request: ResetRequest): Promise<readonly HostMember[]> {
     if (this.#closing !== null) throw closed();
     const reply = await this.#host.reset(request);
     if (reply?.type !== 'reset') throw this.#closing === null ? this.#ended() : closed();
     if (reply.problem !== null) throw new ClusterError(reply.problem.code, reply.problem.message);
     return reply.members;
+  }
+
+  /** Resolves to the members as they are now, or to null if the cluster has ended. */
+  async members(): Promise<readonly HostMember[] | null> {
+    return this.#closing === null ? this.#host.members() : null;
   }
 
   /** Resolves to the qualifiers that follow from an event of a test. A cluster that has ended has none. */

@@ -4,7 +4,7 @@ import { messageOf } from '../base/thrown.ts';
 import type { Relay } from '../faults/links/relay.ts';
 import { needsRelay, roleTargets } from '../faults/model/target-resolver.ts';
 import { endpointsVariable, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
-import { declaredClusters, type Participant } from '../supervisor/participant.ts';
+import { declaredClusters, type Participant, testCaller } from '../supervisor/participant.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { portVariables } from './variables.ts';
 
@@ -72,7 +72,7 @@ export async function clientEndpoints(
 ): Promise<Result<readonly string[], string>> {
   if (ports === null) return err(`a client with a name needs the relay: ${needsRelay}`);
   if (!/^\w[\w.-]{0,63}$/.test(name)) return err(`invalid client name "${name}": expected a name such as client-a`);
-  const taken = [...roleTargets, 'etcd', ...specs.flatMap((spec) => [spec.name, spec.entry])];
+  const taken = [...roleTargets, testCaller, 'etcd', ...specs.flatMap((spec) => [spec.name, spec.entry])];
   if (taken.includes(name))
     return err(`${name} is already the name of a process or role: give the client another name`);
   const others = new Set([...ports.ownServers.keys()].filter((caller) => caller !== name && !taken.includes(caller)));
@@ -83,6 +83,11 @@ export async function clientEndpoints(
   );
   if (urls.length === 0) return err('this run has no etcd member: add one to the Procfile, or start with --members 3');
   return Promise.all(urls).then(ok, (error) => err(messageOf(error)));
+}
+
+/** Returns the URL at which a test of the libraries reaches a member. With the relay, `offline` makes it silent. */
+export async function testEndpoint(member: string, url: string, ports: Relay | null): Promise<string> {
+  return ports === null ? url : relayedUrl(testCaller, member, url, ports);
 }
 
 /** Changes only the port, so that certificates still match. Unix sockets and hosts without the relay stay direct. */

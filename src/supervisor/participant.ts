@@ -98,6 +98,9 @@ export const observedCaller = 'the action';
 /** The name under the tap of the command of `test`, and of steps and checks. The relay does not carry their connections. */
 export const unrelayedCaller = 'a command of the test';
 
+/** The name in the relay of whoever uses the library's `cluster.endpoints`. Only `offline` cuts its links. */
+export const testCaller = 'the test';
+
 export const commandParticipant: Participant = { name: commandCaller, entry: commandCaller, addresses: [] };
 
 /** Returns why no fault reaches the links of the first cluster with real addresses among these, or null. */

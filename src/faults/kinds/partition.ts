@@ -69,7 +69,12 @@ interface Cut {
 }
 
 const shapeFlags: Flags = {
-  isolate: { takes: 'value', valueName: 'NAME', summary: 'Cut this process off from all others', values: 'targets' },
+  isolate: {
+    takes: 'value',
+    valueName: 'NAME',
+    summary: 'Cut a member off from its peers, not its clients; any other process from all',
+    values: 'targets',
+  },
   halves: { takes: 'optional', valueName: 'NAMES', summary: 'Cut these processes off from the rest' },
   bridge: {
     takes: 'value',
@@ -208,7 +213,7 @@ function unreachedBy({ targets, links: rules = [] }: Plan, { links }: LinkTools)
   return rules.some(({ isRelayed }) => isRelayed) ? whyUnreached(relayed, links) : null;
 }
 
-function inMode(rule: LinkRule, mode: PartitionCommand['mode']): LinkRule {
+export function inMode(rule: LinkRule, mode: PartitionCommand['mode']): LinkRule {
   if (mode === 'refuse') return { ...rule, mode: 'reset', refuses: true };
   return { ...rule, mode: mode ?? (rule.isRelayed ? 'drop' : 'hold') };
 }

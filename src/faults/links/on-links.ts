@@ -21,7 +21,7 @@ export function defineLinkFault<C extends Command>(
     hint,
     gaps: relayGaps,
     admit: admitLinks,
-    watch,
+    watch: watchLinks,
     apply: setLinks,
     lift: setLinks,
     ...kind,
@@ -93,7 +93,10 @@ function setLinks(_: Plan, { links }: LinkTools, active: readonly Plan[]): Promi
  * rare or nothing can be sent. Links of the relay cannot be probed, so one such link is enough as well, unless a
  * connection bypasses the relay.
  */
-async function watch({ links: rules = [] }: Plan, { processes, links }: LinkTools): Promise<() => Promise<boolean>> {
+export async function watchLinks(
+  { links: rules = [] }: Plan,
+  { processes, links }: LinkTools,
+): Promise<() => Promise<boolean>> {
   const hits = async () =>
     new Map((await links.observed(new Set(endsOf(rules)))).map(({ from, to, hit }) => [`${from}>${to}`, hit]));
   const before = await hits();

@@ -1,7 +1,7 @@
 /** Finds the links that are meant: certain ones, those of a process, or all links of the cluster. Pure. */
 import { unreachable } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { isEtcd } from '../../supervisor/participant.ts';
+import { isEtcd, testCaller } from '../../supervisor/participant.ts';
 import type { Command, Plan } from './kind.ts';
 import type { Link, LinkRule } from './link-backend.ts';
 import type { LinkChoice, LinkScope, LinkSpec } from './link-words.ts';
@@ -78,14 +78,14 @@ export function peersOf(
   resolver: TargetResolver,
 ): Result<readonly string[], string> {
   const [first] = group;
+  const everybody = othersThan([testCaller], namesOf(resolver.everybody));
   const stranger = group.find(({ cluster }) => cluster === undefined);
-  if (stranger !== undefined)
-    return stranger.relay === undefined ? withoutRelay(stranger.name) : ok(namesOf(resolver.everybody));
+  if (stranger !== undefined) return stranger.relay === undefined ? withoutRelay(stranger.name) : ok(everybody);
   const cluster = resolver.clusterOf(first?.name ?? '');
   const other = group.find((participant) => !cluster.includes(participant));
   if (other === undefined) return ok(namesOf(cluster));
   return group.some(isTapped)
-    ? ok(namesOf(resolver.everybody))
+    ? ok(everybody)
     : err(`${first?.name} and ${other.name} are members of different clusters: name members of the same cluster`);
 }
 

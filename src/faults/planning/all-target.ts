@@ -26,7 +26,7 @@ export function planFaults(
 function onEach(command: Injection, resolver: TargetResolver): Result<readonly Injection[], string> {
   const target = targetsOf(command).find((one) => resolver.groupOf(one) !== null);
   const group = target === undefined ? null : resolver.groupOf(target);
-  if (group === null) return ok([command]);
+  if (group === null || command.type === 'offline') return ok([command]);
   const isIsolation = command.type === 'partition' && command.partition.type === 'isolate';
   if (!verbOf(command).takesAll && !isIsolation) {
     if (!isOnLinks(command) || command.type === 'elect')

@@ -82,6 +82,7 @@ export function targetsOf(command: FaultCommand): readonly Target[] {
 /** Whether a command takes exactly one process away from all others, at once and until it is healed. */
 export function takesOneAway(command: Injection): boolean {
   if (command.flapMs !== undefined || targetsOf(command).some((target) => groupIn(target) !== null)) return false;
+  if (command.type === 'offline') return command.targets.length === 1;
   if (command.type === 'partition') return command.partition.type === 'isolate' && command.messages === null;
   return (
     command.type === 'pause' || command.type === 'stop' || (command.type === 'kill' && command.before === undefined)

@@ -35,12 +35,17 @@ export function isCut(faults: readonly FaultFacts[], from: string, to: string, t
   return faults.some(({ links }) => links.some((link) => link.from === from && link.to === to && severs(link)));
 }
 
+/** Whether faults with this verb cut links. */
+export function isPartition(type: string): boolean {
+  return type === 'partition' || type === 'offline';
+}
+
 /** Returns the processes that can lose the leadership the moment the fault begins. Others lead on until that is seen to end. */
 export function deposedBy(fault: FaultFacts): readonly string[] {
   const { type, targets, links } = fault;
   if (type === 'kill' || type === 'pause') return targets;
   if (!links.some(isSevered)) return [];
-  if (type === 'partition') return targets;
+  if (isPartition(type)) return targets;
   // The targets are both ends of each link. Whoever reaches one of the others is not cut off.
   const areApart = (a: string, b: string) => a === b || isCut([fault], a, b) || isCut([fault], b, a);
   return targets.filter((name) => targets.every((other) => areApart(name, other)));

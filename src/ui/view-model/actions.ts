@@ -171,6 +171,7 @@ export function allChoices(observation: Observation): readonly Choice[] {
     if (!isMember(process)) return [...life, ...onOwnDisk];
     const onLinks = [
       isolate(name),
+      ...offlineChoices(name, observation),
       ...peersOf(process, observation).map((peer) => cut(name, peer)),
       ...delayChoices(name).map((choice) => ({ ...choice, label: `Delay messages of ${name}: ${choice.label}` })),
     ];
@@ -257,7 +258,15 @@ function partitions(process: ProcessFacts, observation: Observation): Choice[] {
     isolateLeader,
     ...(peers.length > 1 && isMain ? shapes(process.name, peers.length + 1) : []),
     ...peers.flatMap((peer) => [cut(process.name, peer), cut(peer, process.name)]),
+    ...offlineChoices(process.name, observation),
   ];
+}
+
+/** Without the relay, the clients would bypass the fault. */
+function offlineChoices(name: string, { calls }: Observation): readonly Choice[] {
+  return calls === undefined
+    ? []
+    : [fault(`Take ${name} offline, also for its clients`, { type: 'offline', targets: [name] })];
 }
 
 function isolate(name: string): Choice {

@@ -8,6 +8,7 @@ import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
 import type { Call } from '../../../faults/proxy/proxy.ts';
 import type { Run } from '../../../run/run.ts';
+import { isPartition } from '../../../supervisor/observe/links.ts';
 import type { FaultWatch } from '../faults/fault-watch.ts';
 import type { FaultRecord } from '../faults/timeline.ts';
 import { pause } from '../waits.ts';
@@ -62,8 +63,12 @@ export class ClientCuts {
 
   #watch({ fault }: FaultRecord): void {
     const { relay, participants } = this.#run;
-    if (relay === null || fault.type !== 'partition') return;
-    const clients = [...relay.ownServers].filter(([client]) => !participants.some(({ name }) => name === client));
+    if (relay === null || !isPartition(fault.type)) return;
+    // A client need not use the member that has gone offline.
+    const isMeant = (client: string) => fault.type === 'partition' || fault.targets.includes(client);
+    const clients = [...relay.ownServers].filter(
+      ([client]) => isMeant(client) && !participants.some(({ name }) => name === client),
+    );
     const cuts = clients.flatMap(([client, servers]): readonly Cut[] => {
       const isCut = (server: string) =>
         fault.links.some(({ from, to }) => (from === client && to === server) || (from === server && to === client));

@@ -6,6 +6,7 @@
 import { listed } from '../../../base/english.ts';
 import type { Link } from '../../../faults/model/link-backend.ts';
 import { endsOf, namesOf } from '../../../faults/model/link-resolver.ts';
+import { isPartition } from '../../../supervisor/observe/links.ts';
 import { isEtcd } from '../../../supervisor/participant.ts';
 import type { StepContext } from '../context/step-context.ts';
 
@@ -19,7 +20,7 @@ export async function findIdleCuts(
   await steps();
   const cuts = faults.timeline.records
     .slice(first)
-    .filter(({ fault }) => ['partition', 'silence'].includes(fault.type));
+    .filter(({ fault }) => isPartition(fault.type) || fault.type === 'silence');
   const after = (await relay?.traffic()) ?? [];
   const members = namesOf(participants.filter(isEtcd));
   const warnings = cuts.flatMap(({ fault: { links } }) => {
