@@ -1,5 +1,7 @@
 /** Decides how long a run goes on after its last step, so that its last faults can do their harm. Pure. */
+
 import { type Injection, isInjection, kindOf } from '../../faults/table.ts';
+import { isPartition } from '../../supervisor/observe/links.ts';
 import type { Scenario, Step } from './scenario.ts';
 
 /** A last fault without `for` is kept this much longer than a probe may be down, and at most for `holdMaxMs`. */
@@ -54,7 +56,7 @@ export function settledAtMs(
 ): number {
   return faults.reduce((lastMs, { type, fromMs, toMs }) => {
     // TCP doubles its pauses, so a connection can stay silent for as long again as it was cut.
-    const backOffMs = type === 'partition' ? Math.min(toMs - fromMs, settleMaxMs) : 0;
+    const backOffMs = isPartition(type) ? Math.min(toMs - fromMs, settleMaxMs) : 0;
     return Math.max(lastMs, toMs + (settleMs ?? Math.max(settleMinMs, backOffMs)));
   }, 0);
 }

@@ -78,6 +78,7 @@ export function withNames(command: FaultCommand, names: Names): readonly FaultCo
   }
   if (command.type === 'partition' && command.partition.type === 'halves')
     return [{ ...command, partition: { type: 'halves', group: command.partition.group?.flatMap(membersOf) ?? null } }];
+  if (command.type === 'offline') return [{ ...command, targets: command.targets.flatMap(membersOf) }];
   const groups = [...new Set(targetsOf(command))].filter((target) => membersOf(target).length > 1);
   const choices = groups.reduce<readonly ReadonlyMap<string, string>[]>(
     (all, group) => all.flatMap((chosen) => membersOf(group).map((member) => new Map([...chosen, [group, member]]))),

@@ -282,7 +282,7 @@ class StepParser {
       return this.#complain(
         at,
         'until requires a fault that takes one member away',
-        'use kill, stop, pause or partition --isolate on leader',
+        'use kill, stop, pause, offline or partition --isolate on leader',
       );
     if (time === null) return this.#complain(at, 'until requires a limit', 'add one, as in for: 30s');
     for (const key of ['idle', 'expect'] as const)

@@ -4,7 +4,7 @@ import { removedBy } from '../../../supervisor/observe/absence.ts';
 import type { FaultFacts, Observation } from '../../../supervisor/observe/model.ts';
 
 /** What any other fault does to a Raft is not known well enough to demand anything. */
-const knownFaults: readonly string[] = ['partition', 'pause', 'kill', 'stop', 'disk'];
+const knownFaults: readonly string[] = ['partition', 'offline', 'pause', 'kill', 'stop', 'disk'];
 
 /**
  * Returns the voters that run, reach each other, and are a majority. Null if there are none, or if they have an open link to

@@ -11,6 +11,7 @@ import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { takesOneAway } from '../../../faults/planning/plan.ts';
 import { clusterNameOf, clustersOf, followedLeaders, withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
+import { isPartition } from '../../../supervisor/observe/links.ts';
 import { type FaultFacts, isEtcd, type Observation } from '../../../supervisor/observe/model.ts';
 import { canHaveLeader, declaredClusters, isRaft } from '../../../supervisor/participant.ts';
 import type { CheckReport } from '../../result/result.ts';
@@ -224,7 +225,7 @@ export class Failovers implements Check {
     if (isRaft(peers) && !canHaveLeader(peers, (peer) => !isAway(peer))) return;
     // If the links between the members bypass the relay, an isolation cuts off only clients.
     const hasPeerLinks = isEtcd(away) || calls.some(({ caller, server }) => isMember(caller) && isMember(server));
-    if (injection.type === 'partition' && !hasPeerLinks) return;
+    if (isPartition(injection.type) && !hasPeerLinks) return;
     const lastChange = events
       .filter((event) => event.type === 'leader-changed')
       .findLast(({ to, atMs }) => isMember(to) && atMs <= fault.injectedMs);

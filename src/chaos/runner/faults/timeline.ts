@@ -144,6 +144,7 @@ export function withHarm<Facts extends Pick<FaultFacts, 'injection'>>(fault: Fac
  */
 export function backOffMs(fault: Pick<FaultFacts, 'injection'>, lastedMs: number): number {
   const injection = injectionOf(fault);
-  const dropsPackets = injection?.type === 'partition' && (injection.mode ?? 'drop') === 'drop';
+  const dropsPackets =
+    injection?.type === 'offline' || (injection?.type === 'partition' && (injection.mode ?? 'drop') === 'drop');
   return dropsPackets ? Math.min(lastedMs, backOffMaxMs) : 0;
 }
