@@ -38,7 +38,7 @@ export const offline: FaultKind<OfflineCommand> = {
       operands.length === 0 ? err(`missing ${whom}`) : ok({ type: 'offline', targets: operands }),
     format: ({ targets }) => targets,
     retarget: (command, replace) => ({ ...command, targets: command.targets.map(replace) }),
-    samples: [],
+    samples: [[2, 'MEMBER', 'MEMBER is offline']],
     plan,
   }),
   admit,
