@@ -44,11 +44,6 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - uses: actions/setup-python@v6
-        with:
-          python-version: |
-            3.14
-            3.15
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -56,5 +51,6 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - run: .ci/github-toolchains.sh
       - run: git config --global --add safe.directory '*'
       - run: ${{ matrix.command }}

@@ -37,11 +37,6 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - uses: actions/setup-python@v6
-        with:
-          python-version: |
-            3.14
-            3.15
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -49,6 +44,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      - run: .ci/github-toolchains.sh
       - uses: actions/cache@v5
         with:
           path: ~/.cache/clusterctl/real-etcd

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { hasDevelopmentServers, postgresPrograms } from '../../support/development-servers.ts';
 import { clientFiles, clientNames, jdbcDriver, pgx } from './client-configurations.ts';
-import { platformsWithoutTap, useLab, withoutTap } from './lab.ts';
+import { platformsWithoutTap, setUpLab, withoutTap } from './lab.ts';
 
 type Outcome = 'private' | 'refused' | 'development';
 
@@ -15,7 +15,7 @@ const ofDevelopment = `for name in shop shop_queue; do psql -XAt $name -c 'table
 const cleanUp = `for name in shop shop_queue; do psql -Xq $name -c 'delete from orders'; done; redis-cli flushall`;
 
 describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s', { timeout: 600_000 }, (style) => {
-  const { runs, inLab } = useLab('default-lab.sh', style, PATH);
+  const { runs, inLab } = setUpLab('default-lab.sh', style, PATH);
 
   /** Runs the clients in a task. A test that has ended at one client is repeated for the others. */
   async function outcomes(

@@ -12,7 +12,7 @@ export const withoutTap = { Linux: { CLUSTERCTL_TAP: 'off' }, macOS: { ON_MAC: '
 export const platformsWithoutTap = ['Linux', 'macOS'] as const;
 
 /** Runs a script of this folder during the current suite. */
-export function useLab(script: string, style: string, PATH: string) {
+export function setUpLab(script: string, style: string, PATH: string) {
   const runs = new UserRuns();
   const start = () =>
     execa({ env: { PATH } })`unshare --net --mount ${import.meta.dirname}/${script} ${style} ${runs.home}/lab`;

@@ -2,15 +2,23 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { flavours, hasMysqlServers } from '../../support/development-mysql.ts';
+import { type Flavour, flavours, hasMysqlServers } from '../../support/development-mysql.ts';
 import { mysqlClientFiles, mysqlClientNames } from './client-configurations.ts';
-import { platformsWithoutTap, useLab, withoutTap } from './lab.ts';
+import { platformsWithoutTap, setUpLab, withoutTap } from './lab.ts';
 
 const databaseYml = (keys: string) =>
   `default: &default\n  adapter: mysql2\n  username: shop\n  password: "<%= ENV.fetch('SECRET') %>"\n  ${keys}\ndevelopment:\n  <<: *default\n  database: shop\n`;
 
-describe.skipIf(!hasMysqlServers).each(flavours)('beside %s', { timeout: 600_000 }, (flavour) => {
-  const { runs, inLab } = useLab('mysql-lab.sh', flavour, `${process.env['PATH']}:/usr/sbin`);
+// MySQL starts twice as slowly as MariaDB, and clusterctl has the same code for both.
+for (const flavour of flavours)
+  describe.skipIf(!hasMysqlServers)(
+    `beside ${flavour}`,
+    { timeout: 600_000, tags: flavour === 'mysql' ? 'deep' : [] },
+    () => clientTests(flavour),
+  );
+
+function clientTests(flavour: Flavour): void {
+  const { runs, inLab } = setUpLab('mysql-lab.sh', flavour, `${process.env['PATH']}:/usr/sbin`);
 
   /** Resolves to the clients that have failed, and to those that have written into development. */
   async function run(names: readonly string[], env: Readonly<Record<string, string>>, keys = '') {
@@ -128,4 +136,4 @@ steps:
       /exit 0$/,
     );
   });
-});
+}

@@ -5,6 +5,7 @@ import { Session } from '../../../src/run/private-servers/mysql/session.ts';
 import {
   clientOf,
   type DevelopmentMysql,
+  type Flavour,
   flavours,
   hasMysqlServers,
   mysqlPrograms,
@@ -70,7 +71,15 @@ const ownSettings = new RegExp(
   'gm',
 );
 
-describe.skipIf(!hasMysqlServers).each(flavours)('a private %s', { timeout: 240_000 }, (flavour) => {
+// MySQL starts twice as slowly as MariaDB, and clusterctl has the same code for both.
+for (const flavour of flavours)
+  describe.skipIf(!hasMysqlServers)(
+    `a private ${flavour}`,
+    { timeout: 240_000, tags: flavour === 'mysql' ? 'deep' : [] },
+    () => differentialTests(flavour),
+  );
+
+function differentialTests(flavour: Flavour): void {
   let development: DevelopmentMysql;
   beforeAll(async () => {
     development = await startMysql(flavour, 1, settings);
@@ -161,4 +170,4 @@ describe.skipIf(!hasMysqlServers).each(flavours)('a private %s', { timeout: 240_
     await blocker?.rows('UNLOCK TABLES');
     expect(await copied).toMatch(/^7\t8\nexit 0$/m);
   });
-});
+}

@@ -4,10 +4,10 @@ import { type Development, hasDevelopmentServers, startDevelopment } from '../..
 import { ownDataTable } from '../../support/own-data-table.ts';
 import { UserRuns } from '../../support/user-runs.ts';
 
-describe.skipIf(!hasDevelopmentServers).each([
-  ['this user', 65_534],
-  ['another user', 1],
-])('servers of %s', (_, uid) => {
+describe.skipIf(!hasDevelopmentServers)('servers of this user', () => besideServersOf(65_534));
+describe.skipIf(!hasDevelopmentServers)('servers of another user', { tags: 'deep' }, () => besideServersOf(1));
+
+function besideServersOf(uid: number): void {
   const runs = new UserRuns();
   let development: Development;
   beforeAll(async () => {
@@ -29,4 +29,4 @@ describe.skipIf(!hasDevelopmentServers).each([
     await run.clusterctl(`test -- ../bin/clusterctl exec 'redis-cli -u $REDIS_URL del jobs'`);
     expect(await development.checksum()).not.toBe(before);
   });
-});
+}
