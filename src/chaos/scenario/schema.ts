@@ -243,7 +243,7 @@ const stepKeys = {
   recovers: z
     .boolean({ error: 'expected true or false' })
     .optional()
-    .describe('With action: after the heal, it must work again five times in a row, with the writes of atomic'),
+    .describe('With action: after the heal, it must work again for a steady stretch, with the writes of atomic'),
   overlap: words(
     'With action: runs this action while the fault of under holds the first',
     'expected the name of an action',

@@ -20,6 +20,8 @@ import { settleLeftovers } from './leftovers.ts';
 import type { FaultOptions } from './options.ts';
 
 export class FaultController {
+  /** A fault whose `--for` is over stays until this resolves. */
+  beforeTimedHeal: ((forMs: number) => Promise<void>) | undefined;
   readonly #options: FaultOptions;
   readonly #active: ActiveFaults;
   readonly #admission: Admission;
@@ -33,7 +35,10 @@ export class FaultController {
   constructor(options: FaultOptions) {
     this.#options = options;
     const { signal } = this.#lifetime;
-    this.#active = new ActiveFaults(options, signal, (id) => this.#healer.healInTime(id));
+    this.#active = new ActiveFaults(options, signal, async (id) => {
+      await this.beforeTimedHeal?.(this.#active.get(id)?.request.forMs ?? 0);
+      return this.#healer.healInTime(id);
+    });
     this.#admission = new Admission(options, this.#active, signal);
     this.#healer = new Healer(options, this.#active);
     this.#injector = new Injector(options, this.#active, this.#admission, this.#healer);

@@ -28,6 +28,7 @@ export const call = defineRelayFault<CallCommand>({
   // The sweep aims these at the calls of actions.
   samples: [],
   harm: ({ effect }) => (effect.type === 'late' || isHold(effect) ? 'slows' : 'resets'),
+  isRandom: ({ share }) => share < 1,
   plan(command, resolver) {
     const chosen = specifiedLinks(command.links, resolver);
     if (!chosen.ok) return chosen;

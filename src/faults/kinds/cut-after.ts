@@ -38,6 +38,7 @@ export const cutAfter = defineLinkFault<LinkScope & { readonly type: 'cut-after'
     [3, '10 --link SERVER>CALLER', 'CALLER gets part of an answer from SERVER'],
   ],
   harm: () => 'resets',
+  isRandom: () => true,
   requires: ['relayed-link', messagesRequirement],
   plan: (command, resolver) =>
     planInScope(command, resolver, { cutAfterBytes: command.bytes }, `reset after ${formatBytes(command.bytes)} bytes`),

@@ -53,6 +53,7 @@ export const delay = defineLinkFault<DelayCommand>({
     [3, '200ms --member MEMBER', 'the links of MEMBER are slow'],
   ],
   harm: () => 'slows',
+  isRandom: ({ jitterMs }) => jitterMs > 0,
   requires: [messagesRequirement],
   plan(command, resolver) {
     const { delayMs, jitterMs } = command;

@@ -135,6 +135,7 @@ const common: Verb<KillCommand> & Traits<KillCommand, ProcessTools> = {
   ],
   alternative: (target) => ({ supervised: `partition --isolate ${target} --mode refuse`, process: `stop ${target}` }),
   worksRemotely: true,
+  leaves: ({ target }) => ({ processes: [target], adjective: 'down' }),
   takesData: ({ losesUnsynced }) => losesUnsynced,
   plan(command, resolver) {
     const { target, losesUnsynced, tearsWal, keeps, before } = command;

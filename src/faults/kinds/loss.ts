@@ -32,6 +32,7 @@ export const loss = defineLinkFault<LinkScope & { readonly type: 'loss'; readonl
   retarget: retargetScope,
   samples: [[3, '30% --member MEMBER', 'MEMBER loses messages']],
   harm: () => 'slows',
+  isRandom: () => true,
   requires: ['raft-link', 'readable-link', messagesRequirement],
   plan: (command, resolver) =>
     planInScope(command, resolver, { loss: command.share }, `losing ${formatShare(command.share)} of all messages`),

@@ -161,6 +161,8 @@ const common = defineLinkFault<PartitionCommand>({
     { flag: '--mode refuse', isSet: ({ mode }) => mode === 'refuse', requires: ['relayed-link'] },
   ],
   worksRemotely: true,
+  leaves: ({ partition }) =>
+    partition.type === 'isolate' ? { processes: [partition.target], adjective: 'cut off' } : null,
   plan(command, resolver) {
     const { mode, messages } = command;
     const cut = cutOf(command.partition, resolver);

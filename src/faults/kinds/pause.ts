@@ -22,6 +22,7 @@ export const pause = defineProcessFault<CommandOn<'pause'>>({
     process: `partition --isolate ${target}`,
   }),
   worksRemotely: true,
+  leaves: ({ target }) => ({ processes: [target], adjective: 'paused' }),
   plan(command, resolver) {
     const found = resolver.running(command.target);
     if (!found.ok) return found;

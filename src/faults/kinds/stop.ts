@@ -17,6 +17,7 @@ export const stop = defineProcessFault<CommandOn<'stop'>>({
   samples: [[3, 'PROCESS', 'PROCESS is stopped']],
   alternative: (target) => ({ supervised: `partition --isolate ${target} --mode refuse` }),
   worksRemotely: true,
+  leaves: ({ target }) => ({ processes: [target], adjective: 'down' }),
   plan(command, resolver) {
     const found = resolver.running(command.target);
     return found.ok ? ok(planOn(found.value.name, command, `${found.value.name} is stopped`)) : found;

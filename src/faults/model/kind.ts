@@ -157,6 +157,10 @@ export interface Traits<C extends Command, Tools> {
   readonly dataSamples?: readonly Sample[];
   /** If absent, the fault stops what it hits. */
   harm?(command: C): Harm;
+  /** Whether the fault hits requests by chance, so that the failures under it are not one outage. */
+  isRandom?(command: C): boolean;
+  /** Returns the state in which the fault keeps processes, for a clause such as "while etcd2 was cut off". */
+  leaves?(command: C): { readonly processes: readonly string[]; readonly adjective: string } | null;
   /** Whether the fault's targets may lose data that they have written, and so go back to an earlier term. */
   takesData?(command: C): boolean;
   /** Refuses a fault that is impossible in the current state of the run, or beside the active faults. */

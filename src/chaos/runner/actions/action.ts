@@ -12,6 +12,7 @@ import type { Trace } from '../../call-sites.ts';
 import type { CheckReport, Span } from '../../result/result.ts';
 import { type ActionPlan, actionVariables, type ExpectedCheck, nothingExpected } from '../../scenario/scenario.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
+import { failureRateText, Steadiness } from '../context/steadiness.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';
 import { timedAttempt } from '../context/timed-attempt.ts';
@@ -214,27 +215,34 @@ export class ScenarioAction {
   }
 
   /**
-   * Repeats the action until it succeeds, because a pool may hold broken connections. Resolves to the failed check, or
+   * Repeats the action until it succeeds, and after a failure until it is steady, because a pool may hold broken
+   * connections. Resolves to the failed check, or
    * null. Stalls of the machine do not count towards `settleWithin`.
    */
   async runUntilSuccess(): Promise<CheckReport | null> {
     await this.untilListening();
     const fromMs = this.context.clock.monotonicMs();
-    const { interrupted: signal, stalls } = this.context;
+    const { interrupted: signal, stalls, clock } = this.context;
     const timeoutMs = this.plan.settleWithinMs;
-    const { attempt, hang } = await pollUntil(
-      () => this.run().then((result) => ({ ...result, ok: result.attempt.type === 'passed' || result.hang !== null })),
-      {
-        timeoutMs,
-        signal,
-        clock: this.context.clock,
-        pause: () => pause(retryMs, signal, this.context.clock),
-        nowMs: () => stalls.runningMs(),
-      },
-    );
-    if (attempt.type === 'passed') return null;
-    const detail = `does not work again within ${durationText(timeoutMs)}: ${outcomeText(attempt)}`;
-    return hang ?? this.failure('not-recovered', detail, fromMs, timeoutMs);
+    const steadiness = new Steadiness();
+    for (;;) {
+      const startMs = stalls.runningMs();
+      const { attempt, hang } = await this.run();
+      if (attempt.type === 'passed') {
+        steadiness.succeed();
+        if (!steadiness.isPending || signal.aborted) return null;
+        continue;
+      }
+      if (hang !== null) return hang;
+      steadiness.fail(startMs);
+      const { downSinceMs, intermittent } = steadiness;
+      if (stalls.runningMs() - (downSinceMs ?? startMs) >= timeoutMs || signal.aborted) {
+        const rate = intermittent === null ? '' : ` (${failureRateText(intermittent, 'execution')})`;
+        const detail = `does not work again within ${durationText(timeoutMs)}${rate}: ${outcomeText(attempt)}`;
+        return this.failure('not-recovered', detail, fromMs, timeoutMs);
+      }
+      await pause(retryMs, signal, clock);
+    }
   }
 
   /** Repeats the checks of the scenario's `expect` until they hold, or the time is over. */

@@ -1,20 +1,22 @@
 /**
- * The step `recovers`: after the heal, an action must work again several times in a row. With `atomic`, an execution works only if its
- * writes follow, also those of a worker.
+ * The step `recovers`: after the heal, an action must work again for a steady stretch. With `atomic`, an execution works
+ * only if its writes follow, also those of a worker.
  *
  * Example: `settleWithin` is 10 s.
  *
  *   executions after the heal                                    verdict
- *   two fail, then five work                                     passed
+ *   two fail, then thirty work                                   passed
+ *   every tenth fails                                            failed
  *   all succeed, but the worker never writes                     failed
  *   every third fails, on a connection that has stayed read-only failed
- *   the first hangs on a silent connection, then five work       failed, but only as a hang
+ *   the first hangs on a silent connection, then thirty work     failed, but only as a hang
  */
 
 import { counted } from '../../../base/english.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { comparisonLines, type WriteComparison } from '../../result/write-comparison.ts';
+import { failureRateText, Steadiness } from '../context/steadiness.ts';
 import { inconclusive } from '../judge.ts';
 import { isStuckSince, stuckWatchMs } from '../probes/stuck-pool.ts';
 import { pause, pollUntil } from '../waits.ts';
@@ -31,7 +33,9 @@ export interface Recovery {
 
 type WriteWatch = Pick<AtomicCheck, 'missingWrites' | 'awaitWrites'>;
 
+/** A slow action that has never failed needs no whole stretch, but this many executions and this much time. */
 const worksInARow = 5;
+const flawlessMs = 3_000;
 /** A single failure after the limit may be the first use of an idle connection, which the application then drops. */
 const lateFailuresMax = 2;
 const pauseMs = 100;
@@ -64,6 +68,11 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
   let watchedUntilMs = limitMs + stuckWatchMs;
   let hang: ActionResult | null = null;
   let lateFailures = 0;
+  const steadiness = new Steadiness();
+  let hasWorked = false;
+  let mayBeStuck = false;
+  /** The index of the execution that has ended the first outage, or the last one if the failures are intermittent. */
+  let backAt = 0;
   await action.untilListening();
   while (!signal.aborted) {
     const startMs = stalls.runningMs();
@@ -71,11 +80,15 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
     const result = await action.run(allowedMs - timeoutMs);
     results.push(result);
     if (result.attempt.type === 'passed') await writes?.awaitWrites(result.execution);
+    if (works(result)) steadiness.succeed();
+    else steadiness.fail(startMs);
+    if (!works(result) && (!hasWorked || steadiness.intermittent !== null)) backAt = results.length;
+    const isStray = hasWorked && !mayBeStuck && startMs - (steadiness.downSinceMs ?? startMs) <= settleWithinMs;
     if (result.hang !== null && hang === null) {
       // The hang has used up the time in which later requests could have worked.
       hang = result;
       limitMs = stalls.runningMs() + settleWithinMs;
-    } else if (!works(result) && startMs > limitMs) {
+    } else if (!works(result) && startMs > limitMs && !isStray) {
       watchedUntilMs = stalls.runningMs() + stuckWatchMs;
       if (++lateFailures === lateFailuresMax) {
         if (result.hang !== null && !judgesHangs) {
@@ -83,21 +96,23 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
           return { violation: { ...inconclusive('action', detail), subject: action.plan.name }, downMs: 0, detail };
         }
         const isCertain = isStuckSince(await calls(), clock.now() - (stalls.runningMs() - limitMs));
-        const failure = failureOf(action, result, missingOf(result), fromMs);
+        const failure = failureOf(action, result, missingOf(result), fromMs, steadiness);
         return { violation: { ...failure, ...(isCertain && { isCertain }) }, downMs: 0, detail: failure.detail };
       }
     }
     // A pool may come to its read-only connections only later.
-    const mayBeStuck =
+    mayBeStuck =
       stalls.runningMs() < watchedUntilMs && (await calls()).some(({ readOnly }) => (readOnly?.open ?? 0) > 0);
     const inARow = results.length - 1 - results.findLastIndex((one) => !works(one));
-    if (inARow >= worksInARow && !mayBeStuck) break;
+    hasWorked ||= inARow >= worksInARow;
+    const isFlawless = hasWorked && inARow === results.length && clock.monotonicMs() - fromMs >= flawlessMs;
+    if ((steadiness.isSteady || isFlawless) && !mayBeStuck) break;
     if (!works(result) || mayBeStuck) await pause(pauseMs, signal, clock);
   }
 
-  const firstGood = results.find((_, at) => results.slice(at, at + worksInARow).every(works));
-  const downMs = (firstGood?.execution.toMs ?? clock.monotonicMs()) - faultMs;
-  const detail = `works again ${durationText(downMs)} after the fault began, ${counted(worksInARow, 'time')} in a row`;
+  const downMs = (results[backAt]?.execution.toMs ?? clock.monotonicMs()) - faultMs;
+  const inARow = results.length - 1 - results.findLastIndex((one) => !works(one));
+  const detail = `works again ${durationText(downMs)} after the fault began, ${counted(inARow, 'time')} in a row`;
   if (hang === null) return { violation: null, downMs, detail };
   const hangs = `one request got no response in ${durationText(hang.tookMs)}`;
   if (!judgesHangs)
@@ -115,12 +130,14 @@ function failureOf(
   { attempt }: ActionResult,
   missing: WriteComparison | null,
   fromMs: number,
+  { intermittent }: Steadiness,
 ): CheckReport {
   const { settleWithinMs } = action.plan;
   const isSilent = attempt.type === 'passed' && missing !== null;
   const why = isSilent
     ? `it succeeds, but ${comparisonLines(missing).join('; ').replaceAll('  ', ' ')}`
     : outcomeText(attempt);
-  const detail = `does not work again within ${durationText(settleWithinMs)} of the heal: ${why}`;
+  const rate = intermittent === null ? '' : ` (${failureRateText(intermittent, 'execution')})`;
+  const detail = `does not work again within ${durationText(settleWithinMs)} of the heal${rate}: ${why}`;
   return { ...action.failure('not-recovered', detail, fromMs, settleWithinMs), ...(isSilent && { writes: missing }) };
 }

@@ -79,8 +79,10 @@ export class StepContext {
   readonly goodMs = new Map<string, number | null>();
   /** The probes that have had no successful attempt yet, and have not failed. */
   readonly unprovenProbes = new Set<string>();
-  /** The probes that have failed, and are still down long after their limit. */
-  readonly lostProbes = new Set<string>();
+  /** The probes that have failed, and are still down long after their limit: by how long, and when they last failed. */
+  readonly lostProbes = new Map<string, { readonly patienceMs: number; readonly failedMs: number }>();
+  /** The probes that have failed since the last fault began, and have not stayed up since, with their `outage`. */
+  readonly pendingProbes = new Map<string, { readonly limitMs: number; readonly isViolated: boolean }>();
   /** By name: whether a probe that faults do not excuse any more has neither come back nor missed its limit yet. */
   readonly recoveringProbes = new Map<string, () => boolean>();
   /** The URL, port or command of each `expect` that a step has met, and the time of its good response. */
@@ -220,6 +222,16 @@ export class StepContext {
     const problemOf = () => (this.unprovenProbes.size === 0 ? null : 'a probe has no good answer yet');
     if (problemOf() !== null) await this.until(baselineTimeoutMs, problemOf);
     this.unprovenProbes.clear();
+  }
+
+  /**
+   * Holds the fault of a trial until each probe that has failed under it is steady or over its limit. Otherwise a heal
+   * would end intermittent failures before they count. A fault whose `for` is below a probe's limit is short on purpose.
+   */
+  async untilProbesDecide(forMs = Number.POSITIVE_INFINITY): Promise<void> {
+    const areDecided = () =>
+      this.pendingProbes.values().every(({ limitMs, isViolated }) => isViolated || limitMs >= forMs);
+    await pollUntil(areDecided, { timeoutMs: Number.POSITIVE_INFINITY, signal: this.interrupted, clock: this.clock });
   }
 
   /** Polls the cluster until `problemOf` finds no problem. Fails with the last problem when the time is up. */

@@ -66,6 +66,6 @@ export class Excuse {
     if (answeredMs - Math.max(healMs, this.#backOffEndMs) <= limitMs) return null;
     this.#settle(healMs);
     const failure = result.type === 'passed' ? lateAnswer(tookMs) : result;
-    return { askedMs: healMs, answeredMs, result: failure, isOverdue: true };
+    return { askedMs: healMs, answeredMs, result: failure, isOverdue: true, disruption: attempt.disruption ?? null };
   }
 }

@@ -9,6 +9,7 @@ import { IdleGate } from '../context/idle-gate.ts';
 import { type ExcuseContext, excuseMissedProgress } from '../context/missed-progress.ts';
 import type { Stalls } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
+import type { Disruption } from '../faults/disruptions.ts';
 import { pause } from '../waits.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
@@ -48,8 +49,19 @@ export interface PollOptions {
   readonly startup?: ProbeStartup | undefined;
   /** Called after each attempt, with the attempt's start time if the attempt succeeded. */
   readonly onAttempt?: (goodMs: number | null, isViolated: boolean) => void;
-  /** Called after each attempt, with whether the current outage has exceeded the probe's limit by `lingerMinMs`. */
-  readonly onOutage?: (staysDown: boolean) => void;
+  /** Returns the current disruption. Without one, each success ends an outage. */
+  readonly disruption?: () => Disruption | null;
+  /** Whether a heal waits until the probe is steady, which makes a slow probe repeat sooner. */
+  readonly isAwaited?: () => boolean;
+  /** Called after each attempt that counts or is excused, before `onAttempt`. */
+  readonly onProgress?: (progress: ProbeProgress) => void;
+}
+
+export interface ProbeProgress extends Pick<ProbeTally, 'isPending' | 'isSteady' | 'isViolated'> {
+  /** The disruption of the last attempt. */
+  readonly disruption: Disruption | null;
+  /** The end of the last failure, if the probe has been down for so long that it is not expected back. */
+  readonly lostAtMs: number | null;
 }
 
 export interface ProbeStartup {
@@ -67,7 +79,7 @@ export interface ProbeReport {
   readonly gaps?: readonly ProbeGap[];
 }
 
-/** Polls until the run ends, then once more, then until an open outage ends or exceeds its limit. Never rejects. */
+/** Polls until the run ends, then once more, then until the probe is steady or an outage exceeds its limit. Never rejects. */
 export async function pollProbe(
   probe: BoundProbe,
   context: Pick<StepContext, 'clock' | 'stalls'> & ExcuseContext,
@@ -83,7 +95,9 @@ export async function pollProbe(
     faults = () => [],
     startup,
     onAttempt,
-    onOutage,
+    disruption = () => null,
+    isAwaited = () => false,
+    onProgress,
   }: PollOptions,
 ): Promise<ProbeReport> {
   const { clock, stalls } = context;
@@ -95,6 +109,7 @@ export async function pollProbe(
   const gaps = new ProbeGaps();
   const fromMs = clock.monotonicMs();
   let lingerEndMs = 0;
+  let lastFailureMs = 0;
   let successes = 0;
   let isStarting = true;
   let endMs: number | null = null;
@@ -115,7 +130,8 @@ export async function pollProbe(
         startup.onLate();
         return lateReport(name, { fromMs, toMs: timed.answeredMs }, startup.withinMs, timed.result);
       }
-      const attempt: Attempt = { ...timed, isUnderCut: isUnderCut(timed.askedMs) };
+      const current = disruption();
+      const attempt: Attempt = { ...timed, isUnderCut: isUnderCut(timed.askedMs), disruption: current };
       observed.add(attempt);
       gaps.add(attempt);
       excuse?.expire(idleGate.periods.at(-1)?.toMs);
@@ -132,16 +148,21 @@ export async function pollProbe(
       }
       if (counted?.isOverdue) lingerEndMs = clock.monotonicMs() + lingerMs;
       const isLingering = tally.downSinceMs !== null && clock.monotonicMs() < lingerEndMs;
-      onAttempt?.(counted?.result.type === 'passed' ? counted.askedMs : null, unstalled.isViolated && !isLingering);
-      onOutage?.(unstalled.isViolated && unstalled.staysDown);
-      const isAwaited = counted === null && clock.monotonicMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
-      if (endMs !== null && !isAwaited && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
+      if (counted !== null && counted.result.type !== 'passed') lastFailureMs = counted.answeredMs;
+      const { isPending, isSteady, isViolated, lostOutage } = unstalled;
+      const lostAtMs = isViolated && lostOutage !== null ? lastFailureMs : null;
+      onProgress?.({ isPending, isSteady, isViolated, disruption: current, lostAtMs });
+      onAttempt?.(counted?.result.type === 'passed' ? counted.askedMs : null, isViolated && !isLingering);
+      const isExcused = counted === null && clock.monotonicMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
+      const mayRelapse = isPending && !isViolated && tally.downSinceMs === null;
+      if (endMs !== null && !isExcused && !mayRelapse && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
         cutShort = null;
         break;
       }
       const isFirstSuccess = attempt.result.type === 'passed' && ++successes === 1;
       const minPauseMs = isFirstSuccess && probe.check.type === 'exec' ? Math.min(everyMs, firstStepMs) : 0;
-      const nextMs = Math.max(minPauseMs, attempt.askedMs + everyMs - clock.monotonicMs());
+      const intervalMs = tally.intervalMs(tally.isPending || (isAwaited() && !isSteady));
+      const nextMs = Math.max(minPauseMs, attempt.askedMs + intervalMs - clock.monotonicMs());
       await (endMs === null
         ? pause(nextMs, ending, clock)
         : pause(Math.min(nextMs, lastEveryMaxMs), interrupted, clock));

@@ -7,7 +7,9 @@ import type { Coverage } from '../../history/coverage.ts';
 import type { CheckCode, Conclusion, ResponseCounts, Span } from '../../result/result.ts';
 import { addWrongAnswers, type WrongAnswers, wrongAnswerText } from '../../result/wrong-answers.ts';
 import type { PolledProbe } from '../../scenario/scenario.ts';
+import { failureRateText, type IntermittentFailures, Steadiness } from '../context/steadiness.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';
+import type { Disruption } from '../faults/disruptions.ts';
 
 /** With more spans than this, the two closest spans are merged. Verdicts do not depend on the spans. */
 export const spansMax = 200;
@@ -17,7 +19,12 @@ export const comebackMs = 10_000;
 /** A probe is said to have never come back only if it was watched for this long beyond its limit. */
 export const lingerMinMs = 5_000;
 
+/** The longest intervals of a probe that has yet to stay up: after a success, and after a failure. */
+const hurriedMs = { good: 100, bad: 500 };
+
 export interface Attempt extends TimedAttempt {
+  /** The disruption in which the attempt has ended. Without one, each success ends an outage. */
+  readonly disruption?: Disruption | null;
   /** The probe has not come back in time after a heal. */
   readonly isOverdue?: boolean;
   /** A dependency was cut off, so `latency` applies even if the attempt has failed or is excused. */
@@ -26,8 +33,10 @@ export interface Attempt extends TimedAttempt {
   readonly isSettling?: boolean;
 }
 
-/** Lasts from the start of the first failed attempt until a successful response arrives. */
+/** Lasts from the start of the first failed attempt until the first response of a steady stretch of successes. */
 interface Outage extends Span {
+  /** Present if some attempts of the outage have succeeded. */
+  readonly intermittent?: IntermittentFailures & { readonly disruption: Disruption };
   /** The first failure. */
   readonly failure: AttemptFailure;
   readonly isOverdue: boolean;
@@ -57,7 +66,13 @@ export class ProbeTally {
   #wrong: WrongAnswers | undefined;
   #excusedWrong: WrongAnswers | undefined;
   #violation: { readonly when: Span; readonly failure: AttemptFailure } | null = null;
+  readonly #steadiness = new Steadiness();
+  /** Null while each success ends an outage, which is always so without a limit on outages. */
+  #disruption: Disruption | null = null;
+  /** The failures since the last success. */
   #open: Outage | null = null;
+  /** The last outage, which may have ended. */
+  #latest: Outage | null = null;
   #first: Outage | null = null;
   #longest: Outage | null = null;
 
@@ -79,6 +94,26 @@ export class ProbeTally {
   /** The start of the current outage, or null. */
   get downSinceMs(): number | null {
     return this.#open?.fromMs ?? null;
+  }
+
+  /** Whether the probe has failed in this disruption, and has not stayed up since. */
+  get isPending(): boolean {
+    return this.#disruption !== null && this.#steadiness.isPending;
+  }
+
+  /** Whether the probe has stayed up in this disruption, or need not. */
+  get isSteady(): boolean {
+    return this.#disruption === null || this.#steadiness.isSteady;
+  }
+
+  /** Returns the time from the last attempt to the next. It is short while the probe has yet to stay up. */
+  intervalMs(isHurried = this.isPending): number {
+    return this.#intervalAfter(this.#open === null, isHurried);
+  }
+
+  #intervalAfter(isGood: boolean, isHurried: boolean): number {
+    const { everyMs } = this.#probe;
+    return isHurried ? Math.min(everyMs, isGood ? hurriedMs.good : hurriedMs.bad) : everyMs;
   }
 
   /** Whether a limit is exceeded, regardless of later attempts. */
@@ -104,6 +139,8 @@ export class ProbeTally {
     const { askedMs, answeredMs, result, isUnderCut } = attempt;
     this.#excused++;
     this.#open = null;
+    this.#enter(attempt);
+    this.#steadiness.excuse();
     addSpan(this.#bad, { fromMs: askedMs, toMs: answeredMs });
     this.#checkContent(attempt);
     if (result.type === 'wrong')
@@ -115,6 +152,9 @@ export class ProbeTally {
     const { askedMs, answeredMs, result, isUnderCut, isOverdue = false } = attempt;
     const { limits } = this.#probe;
     const tookMs = answeredMs - askedMs;
+    this.#enter(attempt);
+    if (result.type === 'passed') this.#steadiness.succeed();
+    else this.#steadiness.fail(askedMs);
     const weight = this.#weightOf(attempt);
     const span = { fromMs: askedMs, toMs: answeredMs };
     this.#attempts++;
@@ -132,6 +172,12 @@ export class ProbeTally {
       this.#extend({ ...span, failure: this.#open?.last.failure ?? lateAnswer(tookMs) }, isOverdue);
     this.#open = null;
     this.#weights.good += weight;
+  }
+
+  #enter({ disruption = null }: Attempt): void {
+    if (disruption === this.#disruption || this.#probe.limits.outageMs === null) return;
+    this.#disruption = disruption;
+    this.#steadiness.restart();
   }
 
   #checkContent({ askedMs, answeredMs, result }: Attempt): void {
@@ -160,7 +206,7 @@ export class ProbeTally {
   #weightOf(attempt: Attempt): number {
     const { askedMs, answeredMs, result, isSettling } = attempt;
     if (isSettling && result.type === 'passed' && !this.#isSlow(attempt)) return 0;
-    return Math.max(this.#probe.everyMs, answeredMs - askedMs);
+    return Math.max(this.#intervalAfter(result.type === 'passed', this.isPending), answeredMs - askedMs);
   }
 
   /** Begins an outage, or makes the open outage last until the end of this attempt. */
@@ -171,8 +217,28 @@ export class ProbeTally {
     const open = { ...before, toMs, last, longest: lengthOf(last) > lengthOf(before.longest) ? last : before.longest };
     this.#open = open;
     if (this.#first === null || (open.isOverdue && this.#first.fromMs === open.fromMs)) this.#first = open;
-    if (this.#longest === null || lengthOf(open) > lengthOf(this.#longest)) this.#longest = open;
-    addSpan(this.#bad, { fromMs: open.fromMs, toMs: open.toMs });
+    const whole = this.#withEarlierFailures(open);
+    this.#latest = whole;
+    if (this.#longest === null || lengthOf(whole) > lengthOf(this.#longest)) this.#longest = whole;
+    addSpan(this.#bad, { fromMs: whole.fromMs, toMs });
+  }
+
+  /** Returns the outage of which these failures are the last part. An unbroken outage above the limit stands alone. */
+  #withEarlierFailures(open: Outage): Outage {
+    const [failures, disruption] = [this.#steadiness.intermittent, this.#disruption];
+    if (failures === null || disruption === null || this.#isTooLong(open)) return open;
+    return { ...open, fromMs: failures.fromMs, isOverdue: false, intermittent: { ...failures, disruption } };
+  }
+
+  #isTooLong(outage: Outage | null): boolean {
+    return outage !== null && lengthOf(outage) > (this.#probe.limits.outageMs ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** The outage that has broken the limit, rather than a shorter one that was open when the polling ended. */
+  get #worst(): Outage | null {
+    return this.#isTooLong(this.#longest) && !this.#isTooLong(this.#open)
+      ? this.#longest
+      : (this.#open ?? this.#longest);
   }
 
   /** `isCutShort`: the polling has stopped before the end of the steps. */
@@ -196,6 +262,7 @@ export class ProbeTally {
     const facts = [
       `${good} of ${all} answers were good${excused === 0 ? '' : `, and faults excuse ${excused} of the others`}`,
       ...(this.#longest === null ? [] : [`the longest outage lasted ${durationText(lengthOf(this.#longest))}`]),
+      ...(this.#failures === 0 ? [] : [`failures cost ${durationText(this.#weights.all - this.#weights.good)} in all`]),
       `the slowest answer took ${durationText(lengthOf(this.#slowest))}${this.#excused === 0 ? '' : ', not counting excused delays'}`,
     ];
     return { outcome: 'passed', detail: facts.join('; '), coverage };
@@ -213,7 +280,7 @@ export class ProbeTally {
     if (this.#first === null || (this.#outageProblem() ?? this.#shareProblem()) === null)
       return { code: 'too-slow', when: this.#slowest };
     const isTooLong = (outageMs ?? goodPercent) !== null && this.#outageProblem() !== null;
-    const outage = (isTooLong ? (this.#open ?? this.#longest) : null) ?? this.#first;
+    const outage = (isTooLong ? this.#worst : null) ?? this.#first;
     const { fromMs, toMs, isOverdue } = outage;
     const failure = this.#lastingFailure(outage);
     const when = { fromMs, toMs: Math.min(toMs, fromMs + (outageMs ?? Number.POSITIVE_INFINITY)) };
@@ -228,9 +295,10 @@ export class ProbeTally {
 
   #outageProblem(isCutShort = false): string | null {
     const { outageMs, goodPercent } = this.#probe.limits;
-    const [first, longest, open] = [this.#first, this.#longest, this.#open];
-    if (first === null || longest === null) return null;
-    const decisive = outageMs !== null ? (open ?? longest) : goodPercent === null ? first : open;
+    const [first, worst] = [this.#first, this.#worst];
+    if (first === null || worst === null) return null;
+    const open = worst === this.#open ? worst : null;
+    const decisive = outageMs !== null ? worst : goodPercent === null ? first : open;
     if (decisive?.isOverdue && lengthOf(decisive) > (outageMs ?? 0)) return this.#comebackProblem(decisive);
     if (outageMs === null && goodPercent === null)
       return `${this.#failures} of ${this.#attempts} attempts failed, the first at ${this.#begin(first)}`;
@@ -238,8 +306,11 @@ export class ProbeTally {
       return `down for more than ${durationText(outageMs)}, from ${this.#begin(open)}`;
     if (open !== null)
       return `still down ${isCutShort ? 'when the run was stopped' : 'in the end'}, for ${durationText(lengthOf(open))} from ${this.#begin(open)}`;
-    if (outageMs === null || lengthOf(longest) <= outageMs) return null;
-    return `down for ${durationText(lengthOf(longest))}, more than ${durationText(outageMs)}, from ${this.#begin(longest)}`;
+    if (outageMs === null || !this.#isTooLong(worst)) return null;
+    const [length, limit, { intermittent }] = [durationText(lengthOf(worst)), durationText(outageMs), worst];
+    if (intermittent === undefined) return `down for ${length}, more than ${limit}, from ${this.#begin(worst)}`;
+    const failed = `${failureRateText(intermittent, 'request')} for ${length} ${intermittent.disruption.during(worst)}`;
+    return `${failed} (limit ${limit}), from ${this.#begin(worst)}`;
   }
 
   #comebackProblem(outage: Outage): string {
@@ -251,7 +322,13 @@ export class ProbeTally {
 
   /** Whether the current outage has lasted so far beyond its limit that the probe is not expected back. */
   get staysDown(): boolean {
-    return this.#open !== null && lengthOf(this.#open) >= (this.#probe.limits.outageMs ?? comebackMs) + lingerMinMs;
+    return this.#open !== null && this.lostOutage !== null;
+  }
+
+  /** The outage that has not ended, if it has lasted that far beyond its limit. */
+  get lostOutage(): Span | null {
+    const outage = this.#open !== null || (this.isPending && this.#latest?.intermittent) ? this.#latest : null;
+    return outage !== null && lengthOf(outage) >= patienceMs(this.#probe.limits) ? outage : null;
   }
 
   #shareProblem(): string | null {
@@ -294,6 +371,11 @@ export class ProbeTally {
   }
 }
 
+/** Returns how long a probe must be down before it is not expected back. */
+export function patienceMs({ outageMs }: PolledProbe['limits']): number {
+  return (outageMs ?? comebackMs) + lingerMinMs;
+}
+
 function isAlike(a: AttemptFailure, b: AttemptFailure): boolean {
   return a.code === b.code && a.status === b.status && a.exitCode === b.exitCode;
 }
@@ -314,6 +396,8 @@ function percentText(percent: number): string {
 
 /** Appends a span that ends no earlier than the other spans, and keeps at most `spansMax`. */
 export function addSpan(spans: Span[], span: Span): void {
+  // An intermittent outage covers the spans of its parts.
+  while ((spans.at(-1)?.fromMs ?? Number.NEGATIVE_INFINITY) >= span.fromMs) spans.pop();
   spans.push(span);
   const gaps = spans.slice(1).map(({ fromMs }, at) => fromMs - (spans[at]?.toMs ?? fromMs));
   const smallest = Math.min(...gaps);

@@ -9,6 +9,7 @@ import type { CheckReport, ProbeResult } from '../../result/result.ts';
 import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { expandCheck } from '../context/timed-attempt.ts';
+import { Disruptions } from '../faults/disruptions.ts';
 import type { AwaitedGap, PendingHeal } from '../faults/heal-wait.ts';
 import { type ObservedRun, topologyOf } from '../faults/observed-run.ts';
 import { withClause } from '../faults/under-fault.ts';
@@ -17,9 +18,9 @@ import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts'
 import { outageEndedByHeal, whileProbeCanRecover } from './ended-by-heal.ts';
 import { type FollowedFaults, followFaults } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
-import { type ProbeReport, type ProbeStartup, pollProbe } from './polled-probe.ts';
+import { type ProbeProgress, type ProbeReport, type ProbeStartup, pollProbe } from './polled-probe.ts';
 import { ProbeRecovery } from './probe-recovery.ts';
-import { comebackMs } from './probe-tally.ts';
+import { comebackMs, patienceMs } from './probe-tally.ts';
 import { isStuckSince, stuckPoolOf, stuckWatchMs, withStuckPool } from './stuck-pool.ts';
 
 type ProbesContext = ProbeContext &
@@ -34,6 +35,7 @@ type ProbesContext = ProbeContext &
     | 'goodMs'
     | 'unprovenProbes'
     | 'lostProbes'
+    | 'pendingProbes'
     | 'recoveringProbes'
     | 'metExpectations'
     | 'recoveriesMs'
@@ -65,6 +67,10 @@ export class Probes {
   readonly #recoveries = new Map<string, ProbeRecovery>();
   /** The probes that have failed for certain, or are not polled any more. */
   readonly #decided = new Set<string>();
+  readonly #disruptions: Disruptions;
+  readonly #progress = new Map<string, ProbeProgress>();
+  /** The probes for which a heal waits. */
+  readonly #awaited = new Set<string>();
   #failed: readonly BoundProbe[] = [];
   #hasStarted = false;
   #isSettling = false;
@@ -77,6 +83,7 @@ export class Probes {
   constructor(probes: readonly Probe[], context: ProbesContext, startMs: number) {
     this.#context = context;
     this.#startMs = startMs;
+    this.#disruptions = new Disruptions(context.faults.timeline, context.run.observer, context.clock);
     const specs = context.run.supervisor.processes.map(({ spec }) => spec);
     this.#polled = probes.flatMap((probe) => (probe.type === 'polled' ? bindProbe(probe, context, specs) : []));
     const ownName = (given: string | null) =>
@@ -151,6 +158,7 @@ export class Probes {
       idleGate: this.#context.idleGate,
       lingerMs,
       isSettling: () => this.#isSettling,
+      disruption: () => this.#disruptions.current(),
     };
     const askOnce = (probe: BoundProbe) =>
       new Promise<void>((asked) => {
@@ -165,7 +173,6 @@ export class Probes {
           if (isViolated) context.noteViolation();
           asked();
         };
-        const onOutage = (staysDown: boolean) => void context.lostProbes[staysDown ? 'add' : 'delete'](probe.name);
         const recovery = new ProbeRecovery(probe, context.stalls);
         this.#recoveries.set(probe.name, recovery);
         const attempt = (signal: AbortSignal) => recovery.follow(context.clock.monotonicMs(), probe.attempt(signal));
@@ -174,14 +181,34 @@ export class Probes {
           ...fairness,
           startup: readyWithinMs === undefined ? undefined : this.#startupOf(probe, readyWithinMs),
           onAttempt,
-          onOutage,
+          isAwaited: () => this.#awaited.has(probe.name),
+          onProgress: (progress) => this.#onProgress(probe, progress),
         }).finally(() => {
           this.#decided.add(probe.name);
+          context.pendingProbes.delete(probe.name);
           asked();
         });
         this.#polls.push(polled.then((report) => withSuccessor(report, fairness)));
       });
     await Promise.all(this.#polled.map(askOnce));
+  }
+
+  #onProgress({ name, limits }: BoundProbe, progress: ProbeProgress): void {
+    const { lostProbes, pendingProbes } = this.#context;
+    this.#progress.set(name, progress);
+    if (progress.isPending) pendingProbes.set(name, { limitMs: limits.outageMs ?? 0, isViolated: progress.isViolated });
+    else pendingProbes.delete(name);
+    if (progress.lostAtMs === null) lostProbes.delete(name);
+    else lostProbes.set(name, { patienceMs: patienceMs(limits), failedMs: progress.lostAtMs });
+  }
+
+  /** Whether the probe has stayed up under the current faults. Until it has, it repeats sooner. */
+  #isSteady({ name, limits }: BoundProbe): boolean {
+    const progress = this.#progress.get(name);
+    const isSteady =
+      limits.outageMs === null || (progress?.isSteady === true && progress.disruption === this.#disruptions.current());
+    this.#awaited[isSteady ? 'delete' : 'add'](name);
+    return isSteady;
   }
 
   /** A ready check has succeeded already. A fault of the setup may be active until a step heals it. */
@@ -207,7 +234,8 @@ export class Probes {
       if (!recovery || !isNeedless(whileProbeCanRecover(probe, topologyOf(run), run.observer.observation()))) return [];
       // In a fair scenario, the limit counts from the end of the probe's excuse.
       const hasMissedLimit = () => recovery.hasMissedLimit && recoveringProbes.get(name)?.() !== true;
-      const isOver = () => this.#decided.has(name) || recovery.hasRecovered(lastFaultMs, dueMs) || hasMissedLimit();
+      const hasRecovered = () => this.#isSteady(probe) && recovery.hasRecovered(lastFaultMs, dueMs);
+      const isOver = () => this.#decided.has(name) || hasRecovered() || hasMissedLimit();
       return { name: `probe ${name}`, isOver };
     });
   }

@@ -13,7 +13,7 @@ type ProblemOf = (now: Observation) => string | null;
 
 /** Returns a function that says what has not recovered, or null. Use each for one wait. */
 export function recoveredCheck(
-  { run, clock, goodMs }: Pick<StepContext, 'run' | 'clock' | 'goodMs'>,
+  { run, clock, goodMs, pendingProbes }: Pick<StepContext, 'run' | 'clock' | 'goodMs' | 'pendingProbes'>,
   caughtUp: ProblemOf,
 ): ProblemOf {
   let wholeMs: number | null = null;
@@ -26,6 +26,8 @@ export function recoveredCheck(
     const dueMs = wholeMs + quietMs;
     const [name] = [...goodMs].find(([, atMs]) => atMs === null || atMs < dueMs) ?? [];
     if (name !== undefined) return `the probe ${name} has no good answer yet`;
+    const [pending] = pendingProbes.keys();
+    if (pending !== undefined) return `the probe ${pending} has not stayed up yet`;
     return clock.monotonicMs() < dueMs ? 'the processes became ready too recently: raise within' : null;
   };
 }

@@ -196,10 +196,11 @@ export class StepRunner {
     if (ids.length > 0) await this.#untilChecksRecover(ids);
   }
 
-  /** A sequence and a search time their faults themselves. */
+  /** A sequence and a search time their faults themselves, so a trial waits only for a probe that is undecided. */
   async #untilChecksRecover(ids: readonly string[] | 'all'): Promise<void> {
     const context = this.#context;
-    if (this.#hasStopped || this.#try !== null || context.isFromSearch || context.interrupted.aborted) return;
+    if (this.#hasStopped || this.#try !== null || context.interrupted.aborted) return;
+    if (context.isFromSearch) return ids.length === 0 ? undefined : context.untilProbesDecide();
     const heal = pendingHeal(context.faults.timeline.records, ids);
     let open = heal === null ? [] : context.gapSources.flatMap((gapsBefore) => gapsBefore(heal));
     const problemOf = () => {

@@ -6,12 +6,15 @@ import {
   reachesLeader,
   removedMembers,
 } from '../../../supervisor/observe/cluster-progress.ts';
-import { inTerm } from '../../../supervisor/observe/event-text.ts';
+import { durationText, inTerm } from '../../../supervisor/observe/event-text.ts';
 import { isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import type { Milestone } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { type Done, endedByCrash, late } from './done.ts';
 import { recoveredCheck, unrecovered } from './recovered.ts';
+
+/** Shorter than the interval of a probe that has yet to stay up, so that none of its failures is missed. */
+const stretchPollMs = 100;
 
 /** In a sequence, a timeout is a missed state, and not a failure. */
 export async function waitFor(
@@ -27,17 +30,19 @@ export async function waitFor(
       : checkOf(until, context.clock.now());
   let lost: string | undefined;
   let crashed: string | undefined;
-  const waited = await context.until(withinMs, (now) => {
+  const look = (now: Observation) => {
     // Without a heal to come, the verdict is known, and the rest of the timeout would only delay the result.
-    if (until === 'recovered' && now.faults.every(({ healsMs }) => healsMs === null)) [lost] = context.lostProbes;
+    if (until === 'recovered' && now.faults.every(({ healsMs }) => healsMs === null)) lost = lostProbe(context);
     const problem = lost === undefined ? problemOf(now) : null;
     crashed = problem === null ? undefined : neededAmong(context.lostMembers, until, now);
     return crashed === undefined ? problem : null;
-  });
+  };
+  let waited = await context.until(withinMs, look);
+  // The outage of a probe that stays up has ended in time, however long the stretch takes that shows it.
+  while (!waited.ok && until === 'recovered' && isStayingUp(context)) waited = await context.until(stretchPollMs, look);
   if (crashed !== undefined) return endedByCrash(crashed);
   const tookMs = Math.round(context.clock.monotonicMs() - startMs);
-  if (lost !== undefined)
-    return late(context, startMs, `not after ${tookMs} ms: the probe ${lost} has missed its limit, and is still down`);
+  if (lost !== undefined) return late(context, startMs, lost);
   if (!waited.ok && isInSequence)
     return { outcome: 'inconclusive', detail: `not reached: after ${withinMs} ms, ${waited.error}` };
   if (!waited.ok)
@@ -47,6 +52,23 @@ export async function waitFor(
   const now = context.run.observer.observation();
   const exceptions = until === 'recovered' ? unrecovered(now) : [];
   return { outcome: 'passed', detail: [`after ${tookMs} ms${reached(until, now)}`, ...exceptions].join('; ') };
+}
+
+/** Describes a probe that has been down for so long since the last heal that it is not expected back. */
+function lostProbe({ lostProbes, faults }: StepContext): string | undefined {
+  const healMs = Math.max(...faults.timeline.records.map(({ heal }) => heal?.atMs ?? Number.NEGATIVE_INFINITY));
+  const [name, lost] =
+    lostProbes.entries().find(([, { failedMs, patienceMs }]) => failedMs - healMs >= patienceMs) ?? [];
+  if (lost === undefined) return undefined;
+  const since = Number.isFinite(healMs) ? ` ${durationText(lost.failedMs - healMs)} after the last heal` : '';
+  return `the probe ${name} has missed its limit, and is still down${since}`;
+}
+
+/** Whether probes have yet to stay up, and the last attempt of each has succeeded. */
+function isStayingUp({ pendingProbes, goodMs, interrupted }: StepContext): boolean {
+  return (
+    !interrupted.aborted && pendingProbes.size > 0 && pendingProbes.keys().every((name) => goodMs.get(name) != null)
+  );
 }
 
 /** Returns a crashed member without which the state cannot be reached. A leader needs only a majority. */

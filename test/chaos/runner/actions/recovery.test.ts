@@ -95,6 +95,21 @@ it.for<[string, Stack, object | null]>([
   ],
   ['fails every second time', { behave: (count) => (count % 2 ? 'fails' : 'works') }, { code: 'not-recovered' }],
   [
+    'fails every tenth time',
+    { behave: (count) => (count % 10 === 9 ? 'fails' : 'works') },
+    { code: 'not-recovered', detail: expect.stringContaining('(every tenth execution failed)') },
+  ],
+  [
+    'has stray failures after the limit',
+    { behave: (count, ms) => (ms < 9_900 || [90, 100, 110].includes(count) ? 'fails' : 'works') },
+    null,
+  ],
+  [
+    'works ten times, and then stays down',
+    { behave: (count) => (count < 10 ? 'works' : 'fails') },
+    { code: 'not-recovered' },
+  ],
+  [
     'fails every tenth time on a read-only connection',
     {
       behave: (count) => (count % 10 === 9 ? 'fails' : 'works'),

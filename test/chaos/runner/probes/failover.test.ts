@@ -26,6 +26,10 @@ interface Stack {
   readonly hangs?: boolean;
   /** The application works only with this many members, as with synchronous replication. The default is 1. */
   readonly needed?: number;
+  /** Every third request takes 2 s and fails: while a member is down, or from then on for good. */
+  readonly losesEveryThird?: 'meanwhile' | 'for good';
+  /** The keys of the probe. */
+  readonly probe?: string;
 }
 
 /** How long a healed member takes to serve again. */
@@ -33,9 +37,8 @@ const restartMs = 300;
 
 async function run(text: string, stack: Stack) {
   const { members = ['a', 'b'], traits, promotesMs = 2_000, followsMs, hangs = false, needed = 1 } = stack;
-  const scenario = scenarioOf(
-    `${text}\nload: false\nprobes: { page: { exec: page, every: 100ms, timeout: 1m, outage: < 8s } }`,
-  );
+  const { losesEveryThird, probe: keys = 'every: 100ms, outage: < 8s' } = stack;
+  const scenario = scenarioOf(`${text}\nload: false\nprobes: { page: { exec: page, timeout: 1m, ${keys} } }`);
   const cluster = new FakeCluster(members, { mayBeRaft: false, ...traits });
   const { clock, run: observed } = cluster;
   const never = new AbortController().signal;
@@ -67,11 +70,18 @@ async function run(text: string, stack: Stack) {
       const targets = observed.faults.faults().at(-1)?.targets ?? [];
       for (const name of targets) down.add(name);
       if (targets.includes('a') && promotesMs !== null) clock.after(promotesMs, promote);
-      if (command.forMs !== undefined) clock.after(command.forMs, heal);
+      const { forMs } = command;
+      const isHeld = scenario.isFromSearch === true;
+      if (forMs !== undefined)
+        clock.after(forMs, isHeld ? () => void context.untilProbesDecide(forMs).then(heal) : heal);
     }
     return ok({ text: '', faults: observed.faults.faults().slice(-1) });
   }
+  let requests = 0;
   async function page(): Promise<number> {
+    const isLosing = losesEveryThird === 'for good' ? context.faults.periods.length > 0 : down.size > 0;
+    if (losesEveryThird !== undefined && isLosing && ++requests % 3 === 0)
+      return pause(2_000, never, clock).then(() => 1);
     const works = () => !down.has(clock.now() < usedFromMs ? 'a' : 'b') && members.length - down.size >= needed;
     do await pause(5, never, clock);
     while (hangs && !works());
@@ -102,7 +112,15 @@ async function run(text: string, stack: Stack) {
   const [probe] = await clock.run(perform());
   const [fault] = context.faults.periods;
   const faultMs = (fault?.toMs ?? 0) - (fault?.fromMs ?? 0);
-  return { ...probe, codes, faultMs, heals, steps: steps.results.map(({ outcome }) => outcome), ...probes.results[0] };
+  return {
+    ...probe,
+    codes,
+    faultMs,
+    heals,
+    steps: steps.results.map(({ outcome }) => outcome),
+    last: steps.results.at(-1),
+    ...probes.results[0],
+  };
 }
 
 const readme = '{ fault: kill a }, { wait: new-leader }';
@@ -147,7 +165,7 @@ describe('the heal of a fault without for', () => {
     const { outcome, codes, detail, faultMs } = await run(`steps: [${steps}]`, stack);
     expect([outcome, codes]).toEqual(['passed', []]);
     expect(detail).not.toContain(untested);
-    expect(faultMs).toBeLessThan(5_000);
+    expect(faultMs).toBeLessThan(6_500);
   });
 });
 
@@ -214,7 +232,7 @@ describe('in a fair scenario, a cluster that is no Raft and has lost its majorit
   });
 
   it.each([
-    [4_000, 'passed', 6_000, 7_500],
+    [4_000, 'passed', 9_000, 9_500],
     [null, 'failed', 10_000, 10_500],
   ])(
     'holds a fault with until: failover for an application that follows after %s ms',
@@ -248,3 +266,52 @@ it.each([3_000, 3_100, 3_200, 3_300])(
       });
   },
 );
+
+describe('an application that loses every third request while a follower is down', () => {
+  const members = ['a', 'b', 'c'];
+  const stack: Stack = { ...stuck, members, traits: { mayBeRaft: true }, losesEveryThird: 'meanwhile' };
+  const trial = (time: string) =>
+    `fair: true\nfromSearch: true\nsteps: [{ fault: kill c, for: ${time} }, { wait: recovered }]`;
+
+  it.each<[string, string, string?]>([
+    ['for 25 s', 'steps: [{ fault: kill c, for: 25s }]'],
+    ['until a heal at once', 'steps: [{ fault: kill c }, { fault: heal --all }]'],
+    ['until the end, with a slow probe', 'steps: [{ fault: kill c }]', 'every: 5s, outage: 8s'],
+    ['in a trial whose time would hold only two failures', trial('4s'), 'every: 100ms, outage: 3s'],
+  ])('fails if that lasts %s', async (_, text, probe) => {
+    expect(await run(text, { ...stack, ...(probe && { probe }) })).toMatchObject({
+      code: 'outage',
+      detail: expect.stringMatching(/^every third request failed for [\d.]+ s while c was down \(limit \d s\), from /),
+    });
+  });
+
+  it.each([
+    ['within the limit', 'steps: [{ fault: kill c, for: 6s }]'],
+    ['in a trial that is short on purpose', trial('6s')],
+  ])('passes if that stays %s, and is told the time that it has lost', async (_, text) => {
+    expect(await run(text, stack)).toMatchObject({
+      outcome: 'passed',
+      detail: expect.stringContaining('failures cost 6 s in all'),
+      faultMs: 6_000,
+    });
+  });
+
+  it('has not recovered if that goes on after the heal', async () => {
+    const text = 'steps: [{ fault: kill c, for: 1s }, { wait: recovered, within: 1m }]';
+    expect(await run(text, { ...stack, losesEveryThird: 'for good' })).toMatchObject({
+      steps: ['passed', 'failed'],
+      last: { detail: expect.stringMatching(/is still down 1[345][.\d]* s after the last heal$/) },
+      detail: expect.stringContaining('while c was down, and afterwards'),
+    });
+  });
+
+  it('is watched beyond the end of the run until that is clear', async () => {
+    const text = 'steps: [{ fault: kill c, for: 1s }]';
+    expect(await run(text, { ...stack, losesEveryThird: 'for good' })).toMatchObject({ code: 'outage' });
+  });
+});
+
+it('waits for the recovery after the heal, although the probe has missed its limit long before', async () => {
+  const text = `steps: [{ fault: kill a }, { wait: 20s }, { fault: heal --all }, { wait: recovered }]`;
+  expect(await run(text, stuck)).toMatchObject({ outcome: 'failed', last: { outcome: 'passed' } });
+});
