@@ -9,6 +9,9 @@ export const scratchKeys = ['clusterctl-scratch', '~clusterctl-scratch', '!clust
 /** `lock` includes the elections that client libraries build from the same transaction. */
 export type EtcdFeature = 'watch' | 'renewal' | 'lock' | 'election' | 'login';
 
+/** A transaction can read several keys at one revision. */
+export type ReadMethod = 'Range' | 'Txn';
+
 export interface EtcdUse {
   readonly process: string;
   /** Why a connection could not be read, such as `TLS`. Absent if all could. */
@@ -20,6 +23,8 @@ export interface EtcdUse {
   /** The `scratchKeys` inside a range that it has read, watched or deleted. */
   readonly coveredKeys: readonly string[];
   readonly watchEvents: number;
+  /** The method of the first read that has closely followed a watch event, the last time that one has. */
+  readonly readAfterEvent?: ReadMethod | undefined;
   /** Watches of the same range count once. */
   readonly watches: Holdings;
   readonly leases: Holdings & { readonly renewed: number };

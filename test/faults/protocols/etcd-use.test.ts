@@ -2,13 +2,12 @@ import { expect, it } from 'vitest';
 import { EtcdClientState } from '../../../src/faults/protocols/http/etcd-client-state.ts';
 import { EtcdUseReader } from '../../../src/faults/protocols/http/etcd-use-reader.ts';
 
-function newConnection() {
-  const time = { ms: 0 };
-  const client = new EtcdClientState(() => time.ms);
+function newConnection(time = { ms: 0 }, client = new EtcdClientState(() => time.ms)) {
   const reader = new EtcdUseReader(client);
   return {
     time,
     reader,
+    another: () => newConnection(time, client),
     use: () => client.use('web', reader.watches),
     request(path: string, body: object) {
       const text = JSON.stringify(body);
@@ -36,6 +35,18 @@ it('follows a watch from its creation until a compaction cancels it', () => {
   expect(use()).toMatchObject({ watchEvents: 1, watches: { lasting: 1 } });
   respond({ canceled: true, compact_revision: '7' });
   expect(use().watches).toEqual({ open: 0, lasting: 0, released: 0 });
+});
+
+it('notes the read with which a process reacts to an event', () => {
+  const { request, respond, use, another } = newConnection();
+  const read = { request_range: { key: btoa('c') } };
+  request('watch', { create_request: { key: btoa('c') } });
+  another().request('kv/range', read.request_range);
+  expect(use().readAfterEvent).toBeUndefined();
+  respond({ events: [{ kv: { key: btoa('c') } }] });
+  another().request('kv/txn', { success: [read] });
+  another().request('kv/range', read.request_range);
+  expect(use().readAfterEvent).toBe('Txn');
 });
 
 it('keeps a lease for its TTL after the last renewal', () => {

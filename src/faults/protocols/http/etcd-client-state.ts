@@ -1,5 +1,5 @@
 /** The watches and leases of one process, over all its connections to etcd. Pure. */
-import { type EtcdFeature, type EtcdUse, lastingMs, scratchKeys } from '../../model/etcd-use.ts';
+import { type EtcdFeature, type EtcdUse, lastingMs, type ReadMethod, scratchKeys } from '../../model/etcd-use.ts';
 import { remember } from '../remember.ts';
 
 export interface KeyRange {
@@ -22,6 +22,8 @@ interface Lease {
 
 /** A process may compute a different TTL for each lease. */
 const ttlsMax = 8;
+/** A process may collect events for a while before it reads what has changed. */
+const reactionMs = 3_000;
 
 export class EtcdClientState {
   readonly features = new Set<EtcdFeature>();
@@ -29,7 +31,10 @@ export class EtcdClientState {
   readonly now: () => number;
   unreadable: string | undefined;
   hasResponse = false;
-  watchEvents = 0;
+  #watchEvents = 0;
+  /** The time of the last event that no read has followed yet. */
+  #unreadEventMs = Number.NEGATIVE_INFINITY;
+  #readAfterEvent: ReadMethod | undefined;
   readonly #leases = new Map<bigint, Lease>();
   readonly #ttls = { grant: new Set<number>(), renewal: new Set<number>() };
   readonly #coveredKeys = new Set<string>();
@@ -37,6 +42,16 @@ export class EtcdClientState {
 
   constructor(now: () => number) {
     this.now = now;
+  }
+
+  addEvents(count: number): void {
+    this.#watchEvents += count;
+    if (count > 0) this.#unreadEventMs = this.now();
+  }
+
+  addRead(method: ReadMethod): void {
+    if (this.now() - this.#unreadEventMs <= reactionMs) this.#readAfterEvent = method;
+    this.#unreadEventMs = Number.NEGATIVE_INFINITY;
   }
 
   addRange({ key, rangeEnd }: KeyRange): void {
@@ -81,7 +96,8 @@ export class EtcdClientState {
       features: [...this.features].sort(),
       ttls: [...this.#ttls[this.features.has('renewal') ? 'renewal' : 'grant']].sort((a, b) => a - b),
       coveredKeys: [...this.#coveredKeys],
-      watchEvents: this.watchEvents,
+      watchEvents: this.#watchEvents,
+      readAfterEvent: this.#readAfterEvent,
       watches: {
         open: rangesOf(watches),
         lasting: rangesOf(watches.filter((watch) => this.#isLasting(watch))),

@@ -99,6 +99,7 @@ export class EtcdUseReader {
       case 'watch':
         return this.#watchExchange(decode);
       case 'range':
+        client.addRead('Range');
         return { requestData: decode(kv.rangeRequest, (range) => client.addRange(range)) };
       case 'deleterange':
         return { requestData: decode(kv.deleteRangeRequest, (range) => client.addRange(range)) };
@@ -117,6 +118,7 @@ export class EtcdUseReader {
 
   /** Client libraries take a lock with a conditional put under a lease. */
   #readTxn({ compare, success, failure }: kv.TxnRequestMessage): void {
+    if (success.length > 0 && success.every(({ requestRange }) => requestRange)) this.#client.addRead('Txn');
     for (const { requestPut, requestRange, requestDeleteRange, requestTxn } of [...success, ...failure]) {
       const range = requestRange ?? requestDeleteRange;
       if (range) this.#client.addRange(range);
@@ -149,7 +151,7 @@ export class EtcdUseReader {
         if (canceled) watches.delete(watchId);
         const watch = watches.get(watchId);
         if (watch !== undefined && events.length > 0) watch.lastEventMs = client.now();
-        client.watchEvents += events.length;
+        client.addEvents(events.length);
       }),
       responseEnd: () => this.#streams.delete(watches),
       reset: (direction) => {
