@@ -104,11 +104,15 @@ export class Channel {
     this.#wake();
   }
 
-  /** Connects to all servers that are due. */
+  /**
+   * Connects to all servers that are due, beginning with the one whose turn it is. The first to be dialled is usually
+   * the first to be ready, so in a fixed order it would get the only call of every short-lived client.
+   */
   #connect(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    for (const server of this.#servers) {
-      if (needsConnection(server) && server.retryMs <= nowMs) this.#connectTo(server, nowMs);
+    for (let i = 0; i < this.#servers.length; i++) {
+      const server = this.#servers[(this.#turn + i) % this.#servers.length];
+      if (server !== undefined && needsConnection(server) && server.retryMs <= nowMs) this.#connectTo(server, nowMs);
     }
   }
 

@@ -182,6 +182,18 @@ describe('several endpoints', () => {
     expect(new Set(await answers())).toEqual(new Set([2, 3]));
   });
 
+  it('share the first calls of new clients, such as those of etcdctl, whatever their order', async () => {
+    const servers = await Promise.all([0, 1, 2].map((count) => serve((stream) => answerWith(stream, range, { count }))));
+    const addresses = servers.map(({ address }) => address);
+    const served = [];
+
+    for (let draw = 0; draw < 30; draw++)
+      served.push(await outcomeOf(clientOf(addresses, { random: { below: (bound) => draw % bound } }), range));
+
+    // The server that is ready first gets the call, so a few may go elsewhere.
+    for (const server of [0, 1, 2]) expect(served.filter((count) => count === server).length).toBeGreaterThan(6);
+  });
+
   it('are tried in turn when one is a learner', async () => {
     const learner = await serve((stream) => fail(stream, 9, 'etcdserver: rpc not supported for learner'));
     const voter = await serve((stream) => answerWith(stream, put, {}));
