@@ -13,14 +13,17 @@ import { neededRules, seemsReversed, variablesInFiles } from './env-files.ts';
 import { launcherFile, parseLauncher } from './launcher.ts';
 import type { Stack } from './stack.ts';
 
+/** Heroku and similar platforms run this entry once for each deployment, on a copy of the files. Here it would change the checkout itself. */
+const releaseEntry = 'release';
+const releaseNote = `${releaseEntry} is meant for deployments, and may change files or data: the setting autostart: false disables it; to run it once: clusterctl start ${releaseEntry}`;
+
 export function fromProcfile(file: string, content: string): Result<Stack, readonly Problem[]> {
   const { entries, problems } = parseProcfile(file, content);
   if (problems.some(({ severity }) => severity === 'error')) return err(problems);
-  // On Heroku and similar platforms, `release` runs once.
   const processes = entries.map(({ name, command }) => ({
     name,
     command,
-    settings: name === 'release' ? { ready: 'finished' as const } : {},
+    settings: name === releaseEntry ? { autostart: false, ready: 'finished' as const } : {},
   }));
   const launcher = parseLauncher(readIfThere(launcherFile));
   const envFiles = launcher.envFiles?.slice();
@@ -39,6 +42,7 @@ export function fromProcfile(file: string, content: string): Result<Stack, reado
     project: { procfile: file === defaultProcfile ? undefined : file, envFiles, envRules, basePort },
     notCarriedOver: [
       ...problems.map(formatProblem),
+      ...(entries.some(({ name }) => name === releaseEntry) ? [`${file}: ${releaseNote}`] : []),
       ...launcher.notes,
       ...(file === defaultProcfile ? unusedDevScript(content) : []),
       ...(envRules === undefined ? loaded.flatMap(foremanDifferences) : notes),

@@ -254,3 +254,9 @@ it.each([
   const { services } = stackOf({ '.env': line, 'compose.yaml': compose }).project;
   expect(services).toEqual({ db: { env }, cache: 'localhost:6379' });
 });
+
+it('does not enable the release entry of a Procfile for Heroku, and says how to run it once', () => {
+  const { processes, notCarriedOver } = stackOf({ Procfile: 'web: serve\nrelease: : > .env' });
+  expect(processes.map(({ settings }) => settings)).toEqual([{}, { autostart: false, ready: 'finished' }]);
+  expect(notCarriedOver).toContainEqual(expect.stringMatching(/^Procfile: release .*clusterctl start release/));
+});

@@ -45,6 +45,15 @@ it('overwrites nothing, and says which Procfile to start', async () => {
   expect(Object.fromEntries(readdirSync(here.cwd).map((file) => [file, read(file)]))).toEqual(files);
 });
 
+it('keeps start from running a release entry, which runs when it is named', async () => {
+  here.write({ Procfile: 'web: echo up\nrelease: : > .env\n', '.env': 'SECRET=1\n' });
+  await init();
+  expect((await here.command('start'))[0]).toContain('web | up');
+  expect(read('.env')).toBe('SECRET=1\n');
+  await here.command('start', 'release');
+  expect(read('.env')).toBe('');
+});
+
 it('runs Procfile.dev itself, on the port of .env', async () => {
   const [port] = await freePorts(1);
   here.write({ 'Procfile.dev': 'web: echo old\n', '.env': `PORT=${port}\n` });
