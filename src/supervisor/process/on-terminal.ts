@@ -16,6 +16,7 @@ import { type Program, underLauncher } from './launcher.ts';
 import type { GroupLeader, ScreenListener, TerminalSize, TerminalViewer } from './leader.ts';
 import { LineEnds } from './line-ends.ts';
 import type { ProcessSpec } from './spec.ts';
+import { onAllOutput } from './terminal-output.ts';
 import type { TerminalScreen } from './terminal-screen.ts';
 
 /** The size of a terminal without a viewer. */
@@ -24,11 +25,6 @@ export const usualSize: TerminalSize = { columns: 80, rows: 24 };
 const shownBytesMax = 8 * 1024;
 /** How much output waits for a slow reader before the process has to wait as well. */
 const outputBytesMax = 256 * 1024;
-/**
- * The library destroys a terminal 200 ms after its process exits, even with unread output. So under backpressure, the
- * process is polled at a shorter interval. Only a 200 ms stall of the supervisor can truncate the output.
- */
-const pollMs = 50;
 /** Queries for the cursor position, device attributes and modes. A replay would make a viewer respond again. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences begin with a control character.
 const queries = /\x1b\[[?>]?\d*(?:[nc]|\$p)/g;
@@ -169,32 +165,16 @@ export class TerminalLeader implements GroupLeader {
     const pty = this.#pty;
     const kept = keptOpen(pty);
     const lineEnds = new LineEnds();
-    let timer: NodeJS.Timeout | null = null;
-    let mayWait = true;
-    const goOn = () => {
-      clearInterval(timer ?? undefined);
-      timer = null;
-      pty.resume();
-    };
-    const pollForEnd = () => {
-      if (isAlive(pty.pid)) return;
-      mayWait = false;
-      goOn();
-    };
-    const output = new Readable({ highWaterMark: outputBytesMax, read: goOn });
-    pty.onData((chunk) => {
+    const output = new Readable({ highWaterMark: outputBytesMax, read: () => pty.resume() });
+    onAllOutput(pty, (chunk) => {
       this.#show(chunk);
-      const hasRoom = output.push(Buffer.from(lineEnds.push(chunk), 'latin1'));
-      if (hasRoom || !mayWait || timer !== null) return;
-      pty.pause();
-      timer = setInterval(pollForEnd, pollMs);
+      if (!output.push(Buffer.from(lineEnds.push(chunk), 'latin1'))) pty.pause();
     });
     pty.onExit(() => {
       this.#hasEnded = true;
       this.#screen.close();
       for (const viewer of this.#viewers) viewer.ended();
       if (kept !== null) closeSync(kept);
-      clearInterval(timer ?? undefined);
       const rest = lineEnds.end();
       if (rest !== '') output.push(Buffer.from(rest));
       output.push(null);

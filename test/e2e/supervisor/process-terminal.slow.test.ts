@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
@@ -29,6 +30,22 @@ it('print whole lines, and end with the code of their command', async () => {
   expect(numbers).toEqual(Array.from({ length: 100_000 }, (_, at) => String(at + 1)));
   expect(exitCode).toBe(3);
 });
+
+it('lose no byte when 200 crash under a supervisor that is stopped and continued at random', async () => {
+  const names = Array.from({ length: 200 }, (_, at) => `p${at}`);
+  const run = start(names.map((name) => `${name}: seq 1500; printf 'the error'; exit 1\n`).join(''));
+  // The pauses are the fault: most are longer than the 200 ms for which the library keeps the terminal of an exited process.
+  while (run.kill('SIGSTOP')) {
+    await sleep(100 + 300 * Math.random());
+    run.kill('SIGCONT');
+    await sleep(200 * Math.random());
+  }
+  const lines = (await run).stdout.matchAll(/^ *(p\d+) \| (\d+|the error)$/gm);
+  const printed = Map.groupBy(lines, ([, name]) => name);
+  const expected = [...Array.from({ length: 1500 }, (_, at) => at + 1), 'the error'].join();
+  const outputOf = (name: string) => printed.get(name)?.map(([, , line]) => line);
+  expect(names.filter((name) => outputOf(name)?.join() !== expected)).toEqual([]);
+}, 300_000);
 
 it('end with a supervisor that is killed', async () => {
   const run = start('job: echo "pid $$"; exec sleep 600\n');

@@ -1,3 +1,5 @@
+import { text } from 'node:stream/consumers';
+import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { system } from '../../../src/base/system/system.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
@@ -18,4 +20,27 @@ it('a terminal refuses input as soon as its process has exited', async () => {
   await until(() => !isAlive(leader.pid));
   expect(leader.type('late')).toBe(false);
   await reported;
+});
+
+it('a terminal loses no output when the supervisor stalls at the exit', async () => {
+  await loadTerminals();
+  const leader = startOnTerminal({ command: 'seq 1 3000; printf END', cwd: '/' }, process.env, usualSize);
+  let hasExited = false;
+  leader.once('exit', () => {
+    hasExited = true;
+  });
+  const output = text(leader.stdout);
+  // Each turn of the event loop reads at most 4 KiB of a terminal, and takes longer than the library waits after the exit.
+  for (const sleeper = new Int32Array(new SharedArrayBuffer(4)); !hasExited; await setImmediate())
+    Atomics.wait(sleeper, 0, 0, 250);
+  expect((await output).split('\n')).toEqual([...Array.from({ length: 3000 }, (_, at) => String(at + 1)), 'END']);
+});
+
+it('a terminal under backpressure loses no output at the exit', async () => {
+  await loadTerminals();
+  // A little more than waits for a slow reader, so that the rest stays in the paused terminal.
+  const bytes = 256 * 1024 + 512;
+  const leader = startOnTerminal({ command: `printf %${bytes}s END`, cwd: '/' }, process.env, usualSize);
+  await new Promise((resolve) => leader.once('exit', resolve));
+  expect(await text(leader.stdout)).toBe('END'.padStart(bytes));
 });
