@@ -26,12 +26,17 @@ inputs:
 runs:
   using: composite
   steps:
+    - name: Get a Node for clusterctl
+      shell: bash
+      env:
+        ACTION: ${{ github.action_path }}
+      run: bash "$ACTION/scripts/action-node.sh" "$RUNNER_TEMP/clusterctl-node"
     - name: Build clusterctl
       if: inputs.clusterctl == ''
       shell: bash
       env:
         ACTION: ${{ github.action_path }}
-      run: node "$ACTION/scripts/ensure-built.mjs"
+      run: NODE_OPTIONS= PATH="$RUNNER_TEMP/clusterctl-node/bin:$PATH" node "$ACTION/scripts/ensure-built.mjs"
     - name: Run the scenarios
       shell: bash
       env:
@@ -44,6 +49,7 @@ runs:
         CLUSTERCTL: ${{ inputs.clusterctl }}
       # Without quotes, the shell finds the files that patterns mean.
       run: |
+        export CLUSTERCTL_NODE="$RUNNER_TEMP/clusterctl-node/bin/node"
         export CLUSTERCTL="${CLUSTERCTL:-$ACTION/bin/clusterctl}"
         if ! shopt -s globstar 2> /dev/null && [[ $SCENARIOS == *'**'* ]]; then
           echo "scenarios: bash $BASH_VERSION does not know **: list each depth, as in chaos/*.yaml chaos/*/*.yaml" >&2

@@ -4,7 +4,7 @@ export REAL_ETCD_DIR="${REAL_ETCD_DIR:-$HOME/.cache/clusterctl/real-etcd}"
 # Some tests run these programs as another user, who cannot read our home folder.
 programs=/var/tmp/clusterctl-ci
 PATH=$programs/nats/bin:$PATH:$programs/valkey/bin
-export NEWEST_SERVERS_DIR=$programs
+export NEWEST_SERVERS_DIR=$programs OLDEST_NODE=$programs/node22/bin/node
 
 # Builds real etcd 3.6.5 and 3.5.23 from their Go modules, and installs Debian's 3.4.23 and the other programs that tests need.
 tools() {
@@ -27,6 +27,8 @@ tools() {
   apt clang-format-14 || return
   # The analyzer of older versions does not know C23.
   [ "$(gcc -dumpversion | cut -d. -f1)" -ge 16 ] || conda gcc gcc=16 || return
+  # A project may have this Node, in which the library's client and the preload run.
+  conda node22 nodejs=22 || return
   # The pages of reports are measured in this browser.
   apt chromium || return
   # This packs the wheel.

@@ -104,7 +104,8 @@ async function measure(checkout: string, isLoaded: boolean): Promise<readonly (r
       'scenario.yaml': scenario(isLoaded),
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
-    const env = { ...process.env, NODE_OPTIONS: `--require ${JSON.stringify(join(cwd, 'effects.cjs'))}` };
+    const options = `--require ${join(cwd, 'effects.cjs')}`;
+    const env = { ...process.env, NODE_OPTIONS: options, CLUSTERCTL_NODE_OPTIONS: options };
     const words = ['chaos', 'run', 'scenario.yaml', '--report', 'evidence'];
     await once(spawn(resolve(checkout, 'bin/clusterctl'), words, { cwd, env, stdio: 'ignore' }), 'exit');
     const result: ScenarioResult = JSON.parse(readFileSync(join(cwd, 'evidence/result.json'), 'utf8'));

@@ -7,6 +7,7 @@
 // - index.js is what programs import.
 // - shims/ has these programs under their usual names, for people and for the end of the PATH of supervised processes, so that the tools
 //   that users have of their own come first. path-first/ has only etcd, for the beginning of that PATH.
+// - node.sh chooses the Node for bin/clusterctl and the shims, and node-path names the Node of this build for it.
 // - *.c and *.h are the sources of the tap, the sandbox and the disk tracer, which a run compiles when it needs them.
 // - THIRD-PARTY-LICENSES.txt has the licences of all bundled packages.
 import { execFile } from 'node:child_process';
@@ -165,6 +166,8 @@ const lateEntries = (isCached) =>
   Object.fromEntries(Object.entries(late).filter(([name]) => cachedLate.includes(name) === isCached));
 const library = await build({
   ...common,
+  // index.js and the files that it loads run in the project's own Node.
+  target: 'node22',
   lineLimit,
   entryPoints: { index: 'src/library/start-cluster.ts', ...lateEntries(false) },
   plugins: [loadLate, withoutAjv],
@@ -220,6 +223,8 @@ for (const shim of ['path-first/etcd', 'shims/etcd', 'shims/etcdctl', 'shims/etc
   await copyFile(join(root, 'scripts', 'shim.sh'), join(dist, shim));
   await chmod(join(dist, shim), 0o755);
 }
+await copyFile(join(root, 'scripts', 'node.sh'), join(dist, 'node.sh'));
+if (elsewhere === undefined) await writeFile(join(dist, 'node-path'), `${process.execPath}\n`);
 for (const folder of ['src/faults/proxy/tap', 'src/faults/disk', `${privateServers}/sandbox`].map((name) =>
   join(root, name),
 )) {

@@ -32,5 +32,6 @@ export async function bundleMember(folder, edits) {
   await writeLaunchers(folder, ['etcd']);
   await mkdir(join(folder, 'shims'), { recursive: true });
   await copyFile(join(root, 'scripts', 'shim.sh'), join(folder, 'shims', 'etcd'));
+  await copyFile(join(root, 'scripts', 'node.sh'), join(folder, 'node.sh'));
   await chmod(join(folder, 'shims', 'etcd'), 0o755);
 }

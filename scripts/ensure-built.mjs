@@ -27,8 +27,13 @@ function run(command, args) {
 }
 
 if (Number.parseInt(process.versions.node, 10) < 26) {
-  console.error(`clusterctl: needs Node 26 or newer, this is ${process.versions.node}`);
-  process.exit(1);
+  // node.sh always passes a flag, so this cannot repeat.
+  if (process.execArgv.length > 0 || process.platform === 'win32') {
+    console.error(`clusterctl: needs Node 26 or newer, this is ${process.versions.node}: set CLUSTERCTL_NODE to one`);
+    process.exit(1);
+  }
+  const words = [join(root, 'scripts', 'node.sh'), process.execPath, fileURLToPath(import.meta.url)];
+  process.exit(spawnSync('/bin/sh', words, { stdio: 'inherit' }).status ?? 1);
 }
 if (process.platform === 'win32') {
   console.error('clusterctl: Windows itself is not supported: use WSL (https://aka.ms/wsl)');

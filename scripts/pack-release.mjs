@@ -34,6 +34,7 @@ function pack(out, archs) {
   const [name] = readdirSync(work);
   run('tar', ['-xzf', name], { cwd: work });
   const dist = join(work, 'package', 'dist');
+  rmSync(join(dist, 'node-path')); // a path of this machine
   for (const { arch, compilerFor } of toolchains) compileHelpers(dist, arch, compilerFor);
   const licence = readFileSync(toolchains.at(-1).licence, 'utf8');
   appendFileSync(join(dist, 'THIRD-PARTY-LICENSES.txt'), `\n\nmusl, in linux-*/\n\n${licence}`);

@@ -3,7 +3,7 @@
 # program of that name. The variables have a prefix, because a shell passes on its changes to those that the caller has exported.
 shim_file=$0
 while [ -L "$shim_file" ]; do
-  shim_link=$(readlink "$shim_file")
+  shim_link=$(PATH=$PATH:/usr/bin:/bin readlink "$shim_file")
   case $shim_link in
     /*) shim_file=$shim_link ;;
     *) shim_file=${shim_file%/*}/$shim_link ;;
@@ -32,12 +32,6 @@ else
 fi
 export CLUSTERCTL_IGNORED_SIGNALS="$shim_mask"
 
-set -- "$(CDPATH= cd -P -- "$shim_folder/.." && pwd)/$shim_program.js" "$@"
-# A supervisor names its own Node: see src/base/launch/node.ts.
-shim_node=${CLUSTERCTL_NODE-}
-[ -x "$shim_node" ] || shim_node=node
-# Unless the user asks for the debugger, it gets an address on which it cannot listen: see src/base/launch/debugger.ts.
-case "${NODE_OPTIONS-} " in
-  *--inspect[!-]* | *--inspect-[!p]* | *--inspect-publish*) exec "$shim_node" "$@" ;;
-  *) exec "$shim_node" '--inspect-port=[ff00::]:0' "$@" ;;
-esac
+shim_dist=$(CDPATH='' cd -P -- "$shim_folder/.." && pwd)
+set -- "$shim_dist/$shim_program.js" "$@"
+. "$shim_dist/node.sh"

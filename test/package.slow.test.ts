@@ -8,9 +8,6 @@ import { execaSync } from 'execa';
 import { describe, expect, it } from 'vitest';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const manifest: { readonly engines: { readonly node: string } } = JSON.parse(
-  readFileSync(join(root, 'package.json'), 'utf8'),
-);
 
 function packedFiles(): readonly string[] {
   const { stdout: text } = execaSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], { cwd: root });
@@ -44,11 +41,9 @@ describe('the package', () => {
   it('tells an old Node which version it needs', () => {
     const oldNode = `Object.defineProperty(process, 'versions', { value: { node: '18.20.8' } }); require('./bin/clusterctl');`;
     const { exitCode, stdout, stderr } = execaSync(process.execPath, ['-e', oldNode], { cwd: root, reject: false });
-    const needed = manifest.engines.node.replace('>=', '');
-    expect([exitCode, stdout, stderr]).toEqual([
-      1,
-      '',
-      `clusterctl: needs Node ${needed} or newer, this is 18.20.8 (${process.execPath})`,
-    ]);
+    expect([exitCode, stdout]).toEqual([1, '']);
+    expect(stderr).toContain(
+      `clusterctl: needs Node 26 or newer, this is 18.20.8 (${process.execPath})\nSet CLUSTERCTL_NODE`,
+    );
   });
 });

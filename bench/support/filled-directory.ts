@@ -82,7 +82,7 @@ export async function start(subject: Subject, directory: string, heapMegabytes =
       stdio: 'ignore',
       env: {
         PATH: process.env['PATH'] ?? '',
-        ...(heapMegabytes > 0 && { NODE_OPTIONS: `--max-old-space-size=${heapMegabytes}` }),
+        ...(heapMegabytes > 0 && { CLUSTERCTL_NODE_OPTIONS: `--max-old-space-size=${heapMegabytes}` }),
       },
     },
   );

@@ -14,7 +14,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 26
+          node-version: 26 # that of your application: the action brings its own
       - run: npm ci # the application under test
       - uses: OWNER/clusterctl@main
         with:

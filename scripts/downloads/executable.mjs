@@ -7,7 +7,7 @@ import { fetched, root, run } from './tools.mjs';
 
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 /** The main script is no asset. The library and the scripts that start Node are of no use in the executable. */
-const leftOut = /^dist\/(?:main\.js|index\.|shims\/|path-first\/|\.built|THIRD-PARTY)/;
+const leftOut = /^dist\/(?:main\.js|index\.|node\.sh|shims\/|path-first\/|\.built|THIRD-PARTY)/;
 /** How long a trial of the new executable may take. */
 const trialMs = 120_000;
 

@@ -7,8 +7,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { pipeHandover } from '../base/files/pipe-handover.ts';
 import { descriptorOf, peekProjectFile, withPipes } from '../base/files/piped-files.ts';
-import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
+import { ownNodeFlags, withoutNodeOptions } from '../base/launch/own-program.ts';
 import { argumentsOfSelf } from '../base/own-files.ts';
 import { plainText } from '../base/plain-text.ts';
 import { qualifier } from '../base/qualifier.ts';
@@ -73,10 +73,10 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   const handover = pipeHandover();
   const file = socket.replace(/\.sock$/, '.said');
   const output = openSync(file, 'w', 0o600);
-  const ofNode = [...process.execArgv, ...closedDebuggerFlags(nodeFlags())];
+  const ofNode = ownNodeFlags(process.env, process.execArgv);
   const child = spawn(process.execPath, argumentsOfSelf(ofNode, process.argv.slice(2)), {
     cwd: from,
-    env: { ...process.env, ...handover.env, [detachedVariable]: file },
+    env: withoutNodeOptions({ ...process.env, ...handover.env, [detachedVariable]: file }),
     detached: true,
     stdio: [handover.stdin, output, output, 'ipc'],
   });

@@ -5,17 +5,14 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
-import { closedDebuggerFlags } from '../base/launch/debugger.ts';
-import { findNode } from '../base/launch/node.ts';
+import { nodeCommand, withoutNodeOptions } from '../base/launch/own-program.ts';
 import { isPacked } from '../base/own-files.ts';
 import type { Qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
 import type { ResetRequest } from '../run/reset.ts';
-import { ClusterError } from './api.ts';
 import type { ClusterRequest, HostMember, HostQuery, HostReply, HostRequest } from './host-protocol.ts';
 import { clearTimeout, setTimeout } from './real-time.ts';
 
@@ -70,7 +67,9 @@ export class HostProcess {
     const { file, words, argv0 } = hostCommand(program, environment);
     const child = spawn(file, words, {
       argv0,
-      env: extraCa === undefined ? environment : { ...environment, [extraCaVariableAside]: extraCa },
+      env: withoutNodeOptions(
+        extraCa === undefined ? environment : { ...environment, [extraCaVariableAside]: extraCa },
+      ),
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     this.#child = child;
@@ -227,10 +226,8 @@ export class HostProcess {
 /** Returns how to start a host. The single executable chooses its program by `argv0`. */
 function hostCommand(program: HostProgram, env: NodeJS.ProcessEnv): { file: string; words: string[]; argv0: string } {
   if (isPacked()) return { file: process.execPath, words: [], argv0: `clusterctl-${program}` };
-  const node = findNode(process.env['PATH'] ?? '');
-  if (node === null) throw new ClusterError('not-ready', 'under Bun and Deno, clusters need Node: put it on the PATH');
-  const flags = closedDebuggerFlags([env['NODE_OPTIONS'] ?? '']);
-  return { file: node, words: [...flags, join(__dirname, `${program}.js`)], argv0: node };
+  const [file, ...words] = nodeCommand(__dirname, `${program}.js`, env);
+  return { file, words, argv0: file };
 }
 
 /** Resolves when the stream has delivered all that was written to it. */

@@ -111,7 +111,7 @@ it.each(faultVerbs)('the example of fault %s is valid', (verb) => {
 
 it('lists every variable that is not private to the programs of clusterctl', () => {
   const internal =
-    /^CLUSTERCTL_(?:ADMIN_SOCKET|DETACHED|DUMPS|ETCDCTL_CALL|GUARD|GUARD_CALLER|GUARD_COPIES|GUARD_PROGRAMS|IGNORED_SIGNALS|NODE_EXTRA_CA_CERTS|PIPED_FILES|STOP_EARLY_FILE|VERSION|WRITE_CODE_CACHE)$/;
+    /^CLUSTERCTL_(?:ADMIN_SOCKET|DETACHED|DUMPS|ETCDCTL_CALL|GUARD|GUARD_CALLER|GUARD_COPIES|GUARD_PROGRAMS|IGNORED_SIGNALS|NODE_EXTRA_CA_CERTS|PIPED_FILES|SAVED_NODE_OPTIONS|STOP_EARLY_FILE|VERSION|WRITE_CODE_CACHE)$/;
   const listed = variableSections.flatMap(({ rows }) =>
     rows.map(([name]) => new RegExp(`^${name.replace('<NAME>', '.*')}$`)),
   );

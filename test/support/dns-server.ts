@@ -17,7 +17,7 @@ export async function startDns(ports: Readonly<Record<string, readonly number[]>
   onTestFinished(() => void socket.close());
   const file = join(scratchFolder(), 'use-dns.cjs');
   writeFileSync(file, `require('node:dns').promises.setServers(['127.0.0.1:${socket.address().port}']);`);
-  return { NODE_OPTIONS: `--require=${JSON.stringify(file)}` };
+  return { CLUSTERCTL_NODE_OPTIONS: `--require=${file}` };
 }
 
 /** RFC 1035 section 4.1, and RFC 2782. */

@@ -48,7 +48,7 @@ export function measuredHost(): (rounds: number) => Promise<Held> {
   const [file, files] = [join(folder, 'held.json'), join(folder, 'files')];
   mkdirSync(files);
   const env = {
-    NODE_OPTIONS: probeOptions,
+    CLUSTERCTL_NODE_OPTIONS: probeOptions,
     HOST_PROBE_FILE: file,
     TMPDIR: files,
     XDG_STATE_HOME: files,

@@ -27,7 +27,7 @@ const flags = ['--heartbeat-interval=5000', '--election-timeout=50000', '--backe
 
 /** Resolves to the calls for one put at the leader, by the name of the function. Functions of the same name are counted together. */
 export async function callsOfPut(puts: number, { binary = bundledEtcd } = {}): Promise<Map<string, number>> {
-  const env = { NODE_OPTIONS: '--require ./counter.cjs' };
+  const env = { CLUSTERCTL_NODE_OPTIONS: '--require ./counter.cjs' };
   const members = await Promise.all(
     [1, 2, 3].map((at) => TestMember.create({ name: `infra${at}`, binary, flags, env })),
   );

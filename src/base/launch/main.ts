@@ -8,13 +8,14 @@ import { CachedScript } from './code-cache.ts';
 import { keepDebuggerClosed } from './debugger.ts';
 import { handOver } from './handover.ts';
 import { LateBundles } from './late-bundles.ts';
-import { passNodeOn } from './node.ts';
+import { nodeMajorMin, passNodeOn, restoreNodeOptions } from './node.ts';
 import { ignoreSignals, inheritedIgnoredSignals } from './signals.ts';
 
 const program = parse(__filename).name;
-// A process may have an older Node on its PATH than its supervisor.
-if (Number.parseInt(process.versions.node, 10) < 26) {
-  process.stderr.write(`${program}: needs Node 26 or newer, this is ${process.versions.node} (${process.execPath})\n`);
+// node.sh does not check the version of CLUSTERCTL_NODE.
+if (Number.parseInt(process.versions.node, 10) < nodeMajorMin) {
+  const found = `this is ${process.versions.node} (${process.execPath})`;
+  process.stderr.write(`${program}: needs Node ${nodeMajorMin} or newer, ${found}: set CLUSTERCTL_NODE to one\n`);
   process.exit(1);
 }
 if (process.platform === 'win32') {
@@ -29,6 +30,8 @@ if (![...process.execArgv, process.env['NODE_OPTIONS']].join().includes('--trace
   process.removeAllListeners('warning');
 const ignoredSignals = inheritedIgnoredSignals();
 ignoreSignals(ignoredSignals);
+// Up to here, the variable has only options that this Node obeys.
+restoreNodeOptions();
 nameProcess(program.endsWith('host') ? 'clusterctl-host' : program);
 
 const bundle = join(__dirname, `${program}.bundle.js`);

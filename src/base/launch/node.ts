@@ -1,33 +1,24 @@
-/** Decides which Node runs the supervisor and its members. */
-import { accessSync, constants, realpathSync } from 'node:fs';
-import { delimiter, isAbsolute, join } from 'node:path';
+/** What the launcher does with the variables of `scripts/node.sh`, which chooses the Node that runs clusterctl's programs. */
 import { isPacked } from '../own-files.ts';
 
-/** `scripts/shim.sh` runs the Node that this variable names, and otherwise the one on the PATH. */
-const nodeVariable = 'CLUSTERCTL_NODE';
+/** The oldest Node that runs them. The library's client and the preloads run in the project's Node, which may be older. */
+export const nodeMajorMin = 26;
+/** Has NODE_OPTIONS while one of clusterctl's programs starts, because those options are for the user's processes. */
+export const savedOptionsVariable = 'CLUSTERCTL_SAVED_NODE_OPTIONS';
 
-/** Makes the bundled etcd and its tools run on this Node, in all processes that this one starts. */
+/** Makes clusterctl, the bundled etcd and its tools run on this Node, in all processes that this one starts. */
 export function passNodeOn(): void {
-  if (isNode()) process.env[nodeVariable] = process.execPath;
+  if (isNode()) process.env['CLUSTERCTL_NODE'] = process.execPath;
 }
 
-/** Returns the Node that runs this program. Under Bun and Deno, returns the one on the PATH, or null if there is none. */
-export function findNode(path: string): string | null {
-  if (isNode()) return process.execPath;
-  const candidates = path.split(delimiter).flatMap((folder) => (isAbsolute(folder) ? join(folder, 'node') : []));
-  return candidates.find(isOtherProgram) ?? null;
+/** Gives NODE_OPTIONS back to the processes that this one starts. */
+export function restoreNodeOptions(): void {
+  const saved = process.env[savedOptionsVariable];
+  delete process.env[savedOptionsVariable];
+  if (saved !== undefined) process.env['NODE_OPTIONS'] = saved;
 }
 
-function isNode(): boolean {
+/** False in the single executable, and under Bun and Deno. */
+export function isNode(): boolean {
   return !isPacked() && process.versions['bun'] === undefined && process.versions['deno'] === undefined;
-}
-
-/** Bun and Deno put links to themselves on the PATH, under the name `node`. */
-function isOtherProgram(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return realpathSync(file) !== realpathSync(process.execPath);
-  } catch {
-    return false;
-  }
 }

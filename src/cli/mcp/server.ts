@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { stripVTControlCharacters } from 'node:util';
 import { type CallToolResult, McpServer, type ServerContext } from '@modelcontextprotocol/server';
 import { serveStdio } from '@modelcontextprotocol/server/stdio';
+import { ownNodeFlags, withoutNodeOptions } from '../../base/launch/own-program.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { lastChars } from '../../base/shortened.ts';
@@ -46,7 +47,8 @@ function createServer({ isReadOnly, target }: McpOptions): McpServer {
 
 /** Runs clusterctl, and answers with what it has printed. A cancelled call gets SIGTERM, so that a scenario stops its cluster. */
 async function execute(words: readonly string[], { mcpReq: request }: ServerContext): Promise<CallToolResult> {
-  const child = spawn(process.execPath, argumentsOfSelf([], words), {
+  const child = spawn(process.execPath, argumentsOfSelf(ownNodeFlags(process.env), words), {
+    env: withoutNodeOptions(process.env),
     stdio: ['ignore', 'pipe', 'pipe'],
     signal: request.signal,
   });

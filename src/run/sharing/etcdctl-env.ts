@@ -9,8 +9,8 @@
  *   etcdctl --endpoints other:2379 get a       reaches other
  *   ETCDCTL_ENDPOINTS=dev:2379 etcdctl get a   reaches dev
  */
-import { dirname } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { isNode } from '../../base/launch/node.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { testEndpointsVariable } from '../../etcd/member-endpoint.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
@@ -90,8 +90,8 @@ function scriptFor(found: string, bundled: string): string {
   return `_clusterctl_path=$PATH
 ${leaveShimFolder(found)}
 _clusterctl_program=$(command -v etcdctl) || _clusterctl_program=${shellWord(bundled)}
-# The bundled etcdctl needs Node, which a caller's own PATH may lack.
-[ "$_clusterctl_program" != ${shellWord(bundled)} ] || command -v node >/dev/null || export PATH="$PATH":${shellWord(dirname(process.execPath))}
+# The bundled etcdctl needs clusterctl's Node, which a caller's own environment may lack.
+[ "$_clusterctl_program" != ${shellWord(bundled)} ] || export CLUSTERCTL_NODE=${shellWord(isNode() ? process.execPath : '')}
 _clusterctl_test=\${${testEndpointsVariable}-} _clusterctl_last=
 _clusterctl_default=$_clusterctl_test
 # etcdctl's own default is one of the test's members.

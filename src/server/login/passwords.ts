@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { SHARE_ENV, type Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { bytesOfText } from '../../base/byte-text.ts';
 import type { Caller } from '../../base/caller.ts';
 import { hasOwnFile, startThread } from '../../base/own-files.ts';
@@ -146,7 +146,8 @@ class Thread {
   /** `ended` is called when a thread that did start is gone, for whatever reason. */
   constructor(script: string, ended: () => void) {
     try {
-      this.#worker = startThread(script, { env: SHARE_ENV, execArgv: [] });
+      // A thread with flags of its own would obey the NODE_OPTIONS in its environment, which are for the user's processes.
+      this.#worker = startThread(script, { env: {}, execArgv: [] });
     } catch {
       return;
     }

@@ -94,23 +94,24 @@ it('the command of clusterctl exec inherits nohup', async () => {
 
 describe('the debugger', () => {
   /** Runs the program after a script that sends SIGUSR1 if `isSignalled`, and tells in the end whether the debugger is open. */
-  async function endsOpen(program: string, flags: string, isSignalled: boolean) {
+  async function endsOpen(program: string, flags: string, isSignalled: boolean, words: readonly string[] = []) {
     const script = join(folder, 'early.cjs');
     // Node acts on the signal in another thread, and nothing says when it has failed to.
     const early = `process.kill(process.pid, 'SIGUSR1'); for (const end = Date.now() + 300; !url() && Date.now() < end; );`;
     const report = `process.on('exit', () => console.log(url() !== undefined));`;
     writeFileSync(script, `const { url } = require('node:inspector'); ${isSignalled ? early : ''} ${report}`);
-    const env = { NODE_OPTIONS: `${flags} --require ${script}` };
-    const { stdout, stderr } = await execa(program, ['version'], { env, lines: true });
+    const env = { CLUSTERCTL_NODE_OPTIONS: `${flags} --require ${script}` };
+    const { stdout, stderr } = await execa(program, [...words, 'version'], { env, lines: true });
     return { isOpen: stdout.at(-1), wasOpen: stderr.join().includes('Debugger listening') };
   }
 
-  it('does not open for a SIGUSR1 that comes while a shim starts Node', async () => {
-    expect(await endsOpen(etcdctl, '--inspect-port=0', true)).toEqual({ isOpen: 'false', wasOpen: false });
+  it.each([etcdctl, clusterctl])('does not open for a SIGUSR1 that comes while Node starts (%#)', async (program) => {
+    expect(await endsOpen(program, '', true)).toEqual({ isOpen: 'false', wasOpen: false });
   });
 
   it('is closed again if Node has opened it before clusterctl could run', async () => {
-    expect(await endsOpen(clusterctl, '--inspect-port=0', true)).toMatchObject({ isOpen: 'false' });
+    const words = ['--inspect-port=0', '--require', join(folder, 'early.cjs'), clusterctl];
+    expect(await endsOpen(process.execPath, '', true, words)).toMatchObject({ isOpen: 'false' });
   });
 
   it.each([etcdctl, clusterctl])('opens with --inspect (%#)', async (program) => {

@@ -93,7 +93,10 @@ it('runs a bundle that is not ASCII', async () => {
 
 it('tells an old Node which version it needs', async () => {
   const { exitCode, stderr } = await start(join(dist, 'etcd.js'), [], { versions: { node: '24.23.0' } });
-  expect([exitCode, stderr]).toEqual([1, `etcd: needs Node 26 or newer, this is 24.23.0 (${process.execPath})`]);
+  expect([exitCode, stderr]).toEqual([
+    1,
+    `etcd: needs Node 26 or newer, this is 24.23.0 (${process.execPath}): set CLUSTERCTL_NODE to one`,
+  ]);
 });
 
 describe('a cache', () => {

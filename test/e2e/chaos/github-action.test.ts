@@ -37,7 +37,13 @@ function runAction(inputs: Readonly<Record<string, string>>): number | null {
     const filled = Object.entries(env).map(([name, text]) => [name, text.replace(/\$\{\{ (.+?) \}\}/g, fill)]);
     const { status, error } = spawnSync('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', run], {
       cwd: folder,
-      env: { ...process.env, TMPDIR: folder, GITHUB_STEP_SUMMARY: summary, ...Object.fromEntries(filled) },
+      env: {
+        ...process.env,
+        TMPDIR: folder,
+        RUNNER_TEMP: folder,
+        GITHUB_STEP_SUMMARY: summary,
+        ...Object.fromEntries(filled),
+      },
     });
     if (error !== undefined) throw error;
     if (status !== 0) return status;

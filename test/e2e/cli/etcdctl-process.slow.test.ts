@@ -140,7 +140,7 @@ it('a value that is not text takes little memory', async () => {
     stream.on('end', () => answerWith(stream, '/etcdserverpb.KV/Put', {}));
   });
   closers.push(server.close);
-  const env = { NODE_OPTIONS: '--max-old-space-size=32' };
+  const env = { CLUSTERCTL_NODE_OPTIONS: '--max-old-space-size=32' };
   const { exitCode, stdout } = await execa(etcdctl, ['--endpoints', server.address, 'put', 'name'], {
     env,
     input: Buffer.alloc(1_400_000, 0xff),
@@ -151,7 +151,7 @@ it('a value that is not text takes little memory', async () => {
 
 it.each([['--hex'], ['--write-out=fields']])('%s shows a binary value without a string for each byte', async (flag) => {
   const kvs = [keyValue.create({ value: Buffer.alloc(3_000_000, 0xff) })];
-  const env = { NODE_OPTIONS: '--max-old-space-size=32' };
+  const env = { CLUSTERCTL_NODE_OPTIONS: '--max-old-space-size=32' };
   const { exitCode, stdout } = await runBefore(
     (stream) => answerWith(stream, '/etcdserverpb.KV/Range', { kvs }),
     ['get', 'key', flag],

@@ -168,7 +168,7 @@ describe('files for other tools', () => {
 describe('messages', () => {
   it('have no warning of Node, with many processes and contradicting colours', async () => {
     write({ Procfile: 'p: sleep 300\n' });
-    expect(await type('test -m p=11 true', { NODE_OPTIONS: '--trace-warnings' })).toMatchObject(quiet);
+    expect(await type('test -m p=11 true', { CLUSTERCTL_NODE_OPTIONS: '--trace-warnings' })).toMatchObject(quiet);
     expect(await type('exec true', { NO_COLOR: '1', FORCE_COLOR: '1' })).toMatchObject(quiet);
   });
 

@@ -25,7 +25,7 @@ describe('a member that is an object', () => {
   let cluster: Cluster;
   let others: readonly string[];
   beforeAll(async () => {
-    cluster = await startCluster({ processes: false, links: true, env: { NODE_OPTIONS: probeOptions } });
+    cluster = await startCluster({ processes: false, links: true, env: { CLUSTERCTL_NODE_OPTIONS: probeOptions } });
   });
   beforeEach(async () => {
     await cluster.reset();

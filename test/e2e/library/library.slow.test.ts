@@ -398,7 +398,7 @@ describe('what cannot be', () => {
 
   it('names the version of Node that is needed', async () => {
     const oldNode = "Object.defineProperty(process, 'versions', { value: { node: '18.20.8' } })";
-    const env = { NODE_OPTIONS: `--import="data:text/javascript,${encodeURIComponent(oldNode)}"` };
+    const env = { CLUSTERCTL_NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(oldNode)}` };
     await expect(started(startCluster({ members: 1, env }))).rejects.toThrow(
       /^needs Node \S+ or newer, this is 18\.20\.8/,
     );

@@ -28,7 +28,7 @@ describe('the terminal', () => {
     const bug = join(folder, 'bug.cjs');
     writeFileSync(bug, `process.on('SIGUSR2', () => { ${end}; });\n`);
     writeFileSync(join(folder, 'Procfile'), 'web: echo up; exec sleep 1000\n');
-    const env = { ...environmentIn(folder), NODE_OPTIONS: `--require ${bug}` };
+    const env = { ...environmentIn(folder), CLUSTERCTL_NODE_OPTIONS: `--require ${bug}` };
     const terminal = new DashboardTerminal({ file: bin, args: ['start'], cwd: folder, env, columns: 80, rows: 24 });
     await terminal.shows(/1\/1 up/);
     terminal.kill('SIGUSR2');

@@ -73,7 +73,7 @@ describe.skipIf(skipped !== null)(`a terminal that the dashboard had${skipped ==
       bug,
       `if (process.argv[1].endsWith('bin/clusterctl')) setInterval(() => { ${look}; }, 20).unref();\n`,
     );
-    const terminal = await openPlain(`NODE_OPTIONS="--require ${bug}"`);
+    const terminal = await openPlain(`CLUSTERCTL_NODE_OPTIONS="--require ${bug}"`);
     writeFileSync(join(place.cwd, 'bug.now'), '');
     const isTold = (screen: string) =>
       /Error: found by nobody[\s\S]*left with [1-9][\s\S]*^echo icanon isig/m.test(screen);
@@ -151,6 +151,21 @@ describe.skipIf(skipped !== null)(`a terminal that the dashboard had${skipped ==
     const terminal = await openPlain('NO_COLOR=1');
     const colours = await terminal.colours();
     expect(colours).toEqual([]);
+  });
+
+  it('stays with a pager that survives Ctrl-C, as less does', async () => {
+    const pager = join(place.cwd, 'less');
+    const script = `trap 'echo interrupted' INT; echo ready; until read answer </dev/tty; do :; done; ps -o ppid= -p $PPID >parent.pid`;
+    writeFileSync(pager, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    const terminal = await openPlain(`PAGER=${pager}`);
+    await terminal.type('4o');
+    await terminal.until('the pager', (screen) => screen.includes('ready'));
+    await terminal.press('C-c');
+    await terminal.until('the interrupt', (screen) => screen.includes('interrupted'));
+    await terminal.press('Enter');
+    await terminal.until('the dashboard', (screen) => screen.includes('━━ Logs'));
+    // The shell around the pager has lived to the end, so the dashboard has waited.
+    expect(pidOf('parent')).toBe(pidOf('dashboard'));
   });
 
   it('is the pager while one is open, and then the dashboard again', async () => {

@@ -12,8 +12,6 @@ const load = mount(process.execPath);
 /** `library/host-process.ts` starts its hosts under these names. */
 const host = /^clusterctl-((?:member-)?host)$/.exec(process.argv0)?.[1];
 const program = host ?? toolCalledAs(process.argv0) ?? takeToolCommand() ?? 'clusterctl';
-// The executable ignores this variable, but the threads of a member would obey it. A member starts no program that could want it.
-if (program === 'etcd') delete process.env['NODE_OPTIONS'];
 load(join(dist, `${program}.js`));
 
 /** Takes `etcdctl` or `etcdutl` off the command line of `clusterctl`, because these tools read their own. Returns null for other commands. */
