@@ -297,6 +297,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/faults',
     'src/supervisor',
     'src/base/files',
+    'src/base/launch',
     'src/base',
   ],
   // Programs import the library. The library asks a supervisor, as the commands do.

@@ -15,6 +15,7 @@ import { text as readAll } from 'node:stream/consumers';
 import { invariant } from '../../base/assert.ts';
 import { pipeHandover } from '../../base/files/pipe-handover.ts';
 import { parseObject } from '../../base/json-check.ts';
+import { ownNodeFlags, withoutNodeOptions } from '../../base/launch/own-program.ts';
 import { isQualifier, noticeText } from '../../base/notice.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
 import { endedText, endsTest, type Qualifier, qualifier } from '../../base/qualifier.ts';
@@ -307,11 +308,15 @@ export class ProcessLab implements Lab {
     const { dumps } = this.#options;
     // In our process group, a run would get Ctrl-C twice, and take the second Ctrl-C for an order to exit without
     // cleaning up.
-    const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...flags, '--', file]), {
-      env: { ...process.env, ...handover.env, ...dumps.env },
-      stdio: ['pipe', 'pipe', 'pipe', ...dumps.descriptors, ...(dumps.learn ? (['pipe'] as const) : [])],
-      detached: true,
-    });
+    const child = spawn(
+      process.execPath,
+      argumentsOfSelf(ownNodeFlags(process.env), ['chaos', 'run', ...flags, '--', file]),
+      {
+        env: withoutNodeOptions({ ...process.env, ...handover.env, ...dumps.env }),
+        stdio: ['pipe', 'pipe', 'pipe', ...dumps.descriptors, ...(dumps.learn ? (['pipe'] as const) : [])],
+        detached: true,
+      },
+    );
     invariant(child.stdout !== null && child.stderr !== null, 'a trial has pipes');
     handover.send(child);
     const stop = () => child.kill('SIGTERM');
