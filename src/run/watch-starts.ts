@@ -29,6 +29,8 @@ export async function watchStarts(
   const before = new Map(
     supervisor.processes.map((process) => [process, { starts: process.starts, startRequests: process.startRequests }]),
   );
+  // What has succeeded before is a one-off command, whose next success is no surprise.
+  const oneOffs = new Set(supervisor.processes.filter((process) => outcomeOf(process) === 'done'));
   const hasStarted = (process: SupervisedProcess) => process.starts > (before.get(process)?.starts ?? 0);
   const outputs = new Map<SupervisedProcess, OutputExcerpt>();
   const listening = new AbortController();
@@ -50,7 +52,8 @@ export async function watchStarts(
     const poll = () => {
       for (const process of pending) {
         const warning = exitWarning(process);
-        if (warning !== null) warnings.push({ ...warning, output: outputs.get(process)?.text ?? '' });
+        const isExpected = warning?.code === 'exited' && oneOffs.has(process);
+        if (warning !== null && !isExpected) warnings.push({ ...warning, output: outputs.get(process)?.text ?? '' });
         if (warning !== null || process.isDown || isSteady(process)) pending.delete(process);
       }
       return pending.size === 0 || supervisor.stopping;

@@ -176,7 +176,7 @@ export class Commands {
   #startedBy({ command }: ControlRequest, named: readonly SupervisedProcess[]): readonly SupervisedProcess[] {
     const { all } = this.#run.processes;
     if (command === 'start') return named.filter((process) => !isRunning(process));
-    if (command === 'restart-all') return all.filter((process) => !process.dormant);
+    if (command === 'restart-all') return all.filter((process) => !process.dormant && !hasRunOnce(process));
     return command === 'rolling-restart' && named.length === 0 ? all.filter(isRunning) : named;
   }
 
@@ -428,4 +428,9 @@ function isRunning({ state }: SupervisedProcess): boolean {
 
 function refusal(refused: Refused): string {
   return `not started: ${[...refused].map(([name, reasons]) => `${name}: ${reasons.join('; ')}`).join('; ')}`;
+}
+
+/** Whether the process starts only on request, and has succeeded, as a release task has. */
+function hasRunOnce(process: SupervisedProcess): boolean {
+  return process.spec.isManual === true && outcomeOf(process) === 'done';
 }

@@ -54,6 +54,17 @@ it('keeps start from running a release entry, which runs when it is named', asyn
   expect(read('.env')).toBe('');
 });
 
+it('keeps restart from repeating the release entry, and from warning about another one-off entry', async () => {
+  here.write({ Procfile: 'web: exec sleep 600\nassets: true\nrelease: echo ran >> releases\n' });
+  await init();
+  const run = here.run('start');
+  await run.seen(/assets \| exited/);
+  await here.command('run', 'start', 'release');
+  await run.seen(/release \| exited/);
+  expect(await here.command('restart')).toEqual([expect.any(String), '', 0]);
+  expect(read('releases')).toBe('ran\n');
+});
+
 it('runs Procfile.dev itself, on the port of .env', async () => {
   const [port] = await freePorts(1);
   here.write({ 'Procfile.dev': 'web: echo old\n', '.env': `PORT=${port}\n` });
