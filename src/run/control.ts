@@ -25,6 +25,7 @@ import type {
   ControlWarning,
   DashboardSetup,
   FaultRequest,
+  InputRequest,
   RunEnvironment,
   RunStatus,
   StartingRequest,
@@ -41,6 +42,7 @@ import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { terminalsOf } from '../supervisor/process/terminals.ts';
 import type { ServiceMonitor } from '../supervisor/services/monitor.ts';
 import { createIfMissing } from '../supervisor/small-files.ts';
+import { unknownProcessText } from '../supervisor/unknown-process.ts';
 import { ControlSocket, type RunPlace } from './control-socket.ts';
 import { runEnvironment } from './environment.ts';
 import type { FolderWatch } from './folder-watch.ts';
@@ -177,16 +179,30 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     return run.refusal == null ? { ok: true, status: status() } : { ok: false, error: run.refusal, code: 'test-ended' };
   };
   const called = (name: string) => supervisor.processes.filter(({ spec }) => spec.name === name || spec.entry === name);
-  /** Fails with the reason if the process cannot receive input. */
-  const checkTerminal = (name: string): ControlReply => {
+  const unknownProcess = (name: string): ControlReply => {
+    const error = unknownProcessText(
+      name,
+      run.everybody.map(({ spec }) => spec),
+    );
+    return { ok: false, error, code: 'unknown-process' };
+  };
+  /** Calls `use` with the one process of this name. `use` returns why it has failed, or null. */
+  const withOnly = (name: string, use: (process: SupervisedProcess) => string | null): ControlReply => {
     const [process, ...others] = called(name);
     if (process === undefined) return unknownProcess(name);
     if (others.length > 0)
       return err(`${name} has ${others.length + 1} instances: name one of them, such as ${process.spec.name}`);
-    return process.terminal.isOpen
-      ? { ok: true, status: status() }
-      : err(`${name} has no terminal: clusterctl run restart --tty ${name} gives it one`);
+    const problem = use(process);
+    return problem === null ? { ok: true, status: status() } : err(problem);
   };
+  const checkTerminal = (name: string) =>
+    withOnly(name, ({ terminal }) =>
+      terminal.isOpen ? null : `${name} has no terminal: clusterctl run restart --tty ${name} gives it one`,
+    );
+  const sendInput = ({ name, text }: InputRequest) =>
+    withOnly(name, ({ terminal }) =>
+      terminal.type(text) ? null : `the input is dropped, because ${name} is not running or does not read it`,
+    );
   const replyTo = (done: Result<unknown, string>): ControlReply => (done.ok ? { ok: true, status: status() } : done);
   /** Carries out a change, and replies with its warnings. */
   const change = async (
@@ -227,6 +243,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   return {
     answer: async (request) => {
       if (request.command === 'terminal') return checkTerminal(request.name);
+      if (request.command === 'input') return sendInput(request);
       if (request.command === 'dashboard') return { ok: true, status: status(), dashboard: run.dashboardSetup };
       if (request.command === 'events' || request.command === 'lines') return { ok: true, status: status() };
       if (request.command === 'observation') {
@@ -315,11 +332,6 @@ async function currentEnvironment({
     ...(moves.length > 0 && { moves }),
     ...(socketMoves.length > 0 && { socketMoves }),
   };
-}
-
-/** The text is goreman's. */
-function unknownProcess(name: string): ControlReply {
-  return { ok: false, error: `unknown proc: ${name}`, code: 'unknown-process' };
 }
 
 /** Returns the status of another living supervisor of the same source, or null. */

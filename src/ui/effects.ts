@@ -89,7 +89,7 @@ export class Effects {
       scene.poll();
       const result = done.ok ? done.value : done.error;
       const text = result === '' ? commandText(action, source.named) : (result.split('\n')[0] ?? '');
-      scene.state = withResult(scene.state, { level: done.ok ? 'done' : 'failed', text }, scene.observation);
+      scene.state = withResult(scene.state, { level: done.ok ? 'done' : 'failed', text });
       screen.paint();
     });
   }

@@ -42,10 +42,13 @@ export class TerminalSync {
     else if (this.#typeAhead !== '') this.type(state.typing, '');
   }
 
-  /** Buffers the text until the process has a terminal. Among several dashboards, the one that types sets the size. */
+  /** Buffers the text until the process runs. Among several dashboards, the one that types sets the size. */
   type(name: string, text: string): void {
     this.#typeAhead += text;
-    if (!this.#scene.observation.processes.some((process) => process.name === name && process.tty)) return;
+    const { observation, state } = this.#scene;
+    const process = observation.processes.find((process) => process.name === name);
+    const readsLines = state.typedLine !== null && process?.pid != null && process.state !== 'stopping';
+    if (process?.tty !== true && !readsLines) return;
     if (this.#resized !== null) this.#terminals.resize(name, this.#resized.size);
     if (this.#terminals.type(name, this.#typeAhead)) this.#typeAhead = '';
   }

@@ -292,21 +292,19 @@ describe('typing into a process', () => {
   });
 
   it('sends it every key that is typed during and after its restarts', async () => {
-    let now = withWeb({});
+    let now = withWeb({ tty: true });
     let typed = '';
-    const act = vi.fn(async (_: DashboardAction) => ok('done'));
     const type = (_: string, text: string) => {
       typed += text;
       return true;
     };
     const { input } = open({
       observation: () => now,
-      act,
       terminals: { type, resize: () => {}, watchScreen: () => () => {} },
     });
-    input.emit('data', Buffer.from('ayp'));
+    input.emit('data', Buffer.from('a'));
     now = withWeb({ state: 'waiting', pid: null });
-    input.emit('data', Buffer.from(' x'));
+    input.emit('data', Buffer.from('p x'));
     expect(typed).toBe('');
     now = withWeb({ pid: 2, tty: true });
     await expect.poll(() => typed, { timeout: 20_000 }).toBe('p x');
@@ -315,15 +313,6 @@ describe('typing into a process', () => {
     now = withWeb({ pid: 3, tty: true });
     input.emit('data', Buffer.from('\r'));
     expect(typed).toBe('p xs\r');
-    expect(act.mock.calls).toEqual([[{ words: ['run', 'restart', '--tty', 'web'] }]]);
-  });
-
-  it('ends if the restart with a terminal fails', async () => {
-    const { input, quits } = open({ observation: () => withWeb({}), act: async () => err('no terminals') });
-    input.emit('data', Buffer.from('ay'));
-    await expect.poll(() => plainText(written())).toContain('✗ no terminals');
-    input.emit('data', Buffer.from('\x03'));
-    expect(quits()).toBe(1);
   });
 });
 

@@ -1,10 +1,12 @@
 /**
  * `clusterctl attach` shows the output of a running supervisor in another terminal. The command ends with the
- * supervisor, or with Ctrl-C, which stops nothing. For a single process on a pseudo-terminal, the command connects the
- * two terminals instead.
+ * supervisor, or with Ctrl-C, which stops nothing. A single process also gets the typed lines. If it runs on a
+ * pseudo-terminal, the command connects the two terminals instead.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followLines, supervisorGone } from '../../supervisor/control/client.ts';
+import { unknownProcessText } from '../../supervisor/unknown-process.ts';
+import { isInBackground } from '../../ui/terminal/background.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed } from '../complain.ts';
 import {
@@ -22,6 +24,7 @@ import { followHistory } from '../follow-history.ts';
 import { type HistoryLine, printLines, styleOf, wantedLines } from '../merged-history.ts';
 import { wantsJson } from '../output.ts';
 import { lineFlags, styleFlags, targetFlags } from '../shared-flags.ts';
+import { sendTypedLines } from '../typed-lines.ts';
 
 /** The delay between two polls of the growing files. */
 const intervalMs = 50;
@@ -52,17 +55,21 @@ export async function attach(given: readonly string[], flags: OwnValues): Promis
   const { status, address } = target.value;
   const { processes } = status;
   const unknown = names.find((name) => !processes.some((process) => isCalled(process, [name])));
-  if (unknown !== undefined) return failed(`unknown proc: ${unknown}`);
+  if (unknown !== undefined) return failed(unknownProcessText(unknown, processes));
 
+  using typing = new DisposableStack();
   if (process.stdin.isTTY && process.stdout.isTTY && !wantsLines(flags)) {
-    const [only] = names.length === 1 ? processes.filter((process) => isCalled(process, names)) : [];
+    const named = processes.filter((process) => names.length === 0 || isCalled(process, names));
     // Only this folder's run, or the run that flags name, gets keyboard input.
-    if (only?.tty === true && (await findSupervisor(flags)).ok) return connectTerminal(target.value, only.name);
-    const [asking] = processes.filter((process) => process.tty && (names.length === 0 || isCalled(process, names)));
-    if (asking !== undefined) complain(`clusterctl attach ${asking.name} lets you type into ${asking.name}`);
+    const [only] = names.length === 1 && (await findSupervisor(flags)).ok ? named : [];
+    const asking = named.find(({ tty }) => tty);
+    if (only?.tty === true) return connectTerminal(target.value, only.name);
+    // In the background, reading the terminal would suspend this process.
+    if (only !== undefined && named.length === 1 && !isInBackground()) typing.use(sendTypedLines(address, only.name));
+    else if (asking !== undefined) complain(`clusterctl attach ${asking.name} lets you type into ${asking.name}`);
   }
   process.once('SIGINT', () => process.exit(exitCode.ok));
-  if (status.history === null) return attachLive(target.value, names, flags);
+  if (status.history === null) return await attachLive(target.value, names, flags);
   let over = false;
   void supervisorGone(address).then(() => {
     over = true;

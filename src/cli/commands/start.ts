@@ -3,6 +3,7 @@
 import { qualifier } from '../../base/qualifier.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { sourceOf } from '../../run/options.ts';
+import { unbufferedVariables } from '../../run/unbuffered.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { awaitRenewals } from '../../supervisor/control/living-runs.ts';
 import { defineCommand } from '../command.ts';
@@ -96,7 +97,10 @@ export const command = defineCommand({
       flags,
       task,
       report: warn,
-      onOpened: (run) => followWarnings((line, level) => run.keepWarning(line, level)),
+      onOpened: (run) => {
+        followWarnings((line, level) => run.keepWarning(line, level));
+        run.supervisor.instanceVariables = ({ env, endpoint }) => (endpoint === null ? unbufferedVariables(env) : {});
+      },
       screenFor: async (dashboard) => (task === null ? screenFor(flags, dashboard) : ok(noScreen())),
     });
   },

@@ -24,6 +24,7 @@ import { isEtcd, isMember, type Observation } from '../../supervisor/observe/mod
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/attempt.ts';
 import { describeService } from '../../supervisor/services/service.ts';
+import { unknownProcessText } from '../../supervisor/unknown-process.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import {
@@ -192,7 +193,7 @@ async function serviceDownNow(names: readonly string[], address: ControlAddress)
 
 function unknownName(names: readonly string[], { processes }: RunStatus): Missing {
   const unknown = names.find((name) => !processes.some((process) => isCalled(process, [name])));
-  return unknown === undefined ? null : { type: 'never', reason: `unknown proc: ${unknown}` };
+  return unknown === undefined ? null : { type: 'never', reason: unknownProcessText(unknown, processes) };
 }
 
 /** `names` are those of processes or of declared clusters. Without names, every cluster has to reach the milestone. */

@@ -183,6 +183,14 @@ export interface TerminalRequest extends TerminalSize {
   readonly name: string;
 }
 
+/** Writes to the standard input of a process, or types into its terminal if it has one. */
+export interface InputRequest {
+  readonly command: 'input';
+  /** The name of an instance, or of an entry that has only one instance. */
+  readonly name: string;
+  readonly text: string;
+}
+
 export interface TerminalOutput {
   /** The bytes in base64, with everything that moves the cursor or sets colours. */
   readonly output: string;
@@ -271,6 +279,7 @@ export type AnyRequest =
   | ObserveRequest
   | FaultRequest
   | TerminalRequest
+  | InputRequest
   | DashboardRequest
   | EtcdRequest
   | EndpointsRequest
@@ -418,6 +427,10 @@ export function parseRequest(line: string): ParsedRequest {
       return terminal.ok
         ? ok({ command, ...terminal.value })
         : err('terminal needs the name of a process, and columns and rows from 1 to 1000');
+    }
+    case 'input': {
+      const input = atLeast({ name: anyText, text: anyText })(value, command);
+      return input.ok ? ok({ command, ...input.value }) : err('input needs the name of a process, and a text');
     }
     case 'endpoints-of': {
       const client = atLeast({ name: anyText })(value, command);

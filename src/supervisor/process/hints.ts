@@ -23,6 +23,8 @@ const bashOnlyError =
 
 export interface HintedInstance {
   readonly group: ProcessGroup;
+  /** The environment of the instance, which has more than that of its spec. */
+  readonly env: ProcessSpec['env'];
   spec(): ProcessSpec;
   /** Whether it is running, and has not been ready yet. */
   isStarting(): boolean;
@@ -56,7 +58,7 @@ export class Hints {
     this.#latest = null;
     if (instance.spec().endpoint !== null) return;
     const { signal } = this.#watching;
-    if (instance.group.terminal === null) void this.#watchOutput(instance.spec(), signal);
+    if (instance.group.terminal === null) void this.#watchOutput({ ...instance.spec(), env: instance.env }, signal);
     this.#log.listen((block) => this.#noteShellError(block.subarray(-searchedBytes)), signal);
     void this.#watchPorts(instance, signal);
   }

@@ -90,7 +90,7 @@ export class Instance {
   start(
     variables: EnvironmentVariables,
     streams: Streams,
-    onGroup: (group: ProcessGroup) => void,
+    onGroup: (group: ProcessGroup, env: EnvironmentVariables) => void,
   ): EnvironmentVariables | null {
     const { spec, containers, terminal } = this.#owner;
     const { tag, log, events, feed } = this.#tools;
@@ -134,12 +134,12 @@ export class Instance {
         for (const pid of pids) named.add(pid);
       },
     };
-    terminal.replace(group.terminal);
+    terminal.replace(group.terminal, group.leader);
     events.onStarted(group.id, group.outputs);
     const { stdout, stderr } = group.leader;
     if (stdout !== null) log.attach(stdout, 'stdout', group.id);
     if (stderr !== null) log.attach(stderr, 'stderr', group.id);
-    onGroup(group);
+    onGroup(group, env);
     const onOver = (exit: Exit) => {
       if (this.#led !== group) return; // the group was given up long ago
       this.leaderOver(exit);

@@ -35,6 +35,8 @@ export type ScreenListener = (snapshot: ScreenSnapshot) => void;
 export interface GroupLeader {
   readonly stdout: Readable | null;
   readonly stderr: Readable | null;
+  /** Sends text to standard input. Returns false if the process has exited, or has left too much unread. Absent without a process. */
+  type?(text: string): boolean;
   /** Calls `listener` when the process has exited, with its exit code or the signal that killed it. */
   once(event: 'exit', listener: (code: number | null, signal: NodeJS.Signals | null) => void): unknown;
 }

@@ -5,11 +5,15 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
 import { type DirectCommand, directCommand, inShell } from './direct-command.ts';
 import { type Program, underLauncher } from './launcher.ts';
 import type { GroupLeader } from './leader.ts';
 import { closeEnds, markDescriptor, type Pipes } from './pipes.ts';
 import type { ProcessSpec } from './spec.ts';
+
+/** How many bytes of input wait for a process that does not read. */
+const unreadInputMax = 1024 * 1024;
 
 /**
  * Starts the command as the leader of a session, and closes the pipes in time. If `pipes` is null, Node makes sockets. If the start fails,
@@ -32,12 +36,25 @@ export function startOnPipes(
     if (pid === undefined) return null;
     const once: GroupLeader['once'] = (event, listener) => child.once(event, listener);
     if (pipes === null) {
-      child.stdin?.on('error', () => {}); // nothing is ever written to it
-      return { pid, hasShell, stdout: child.stdout, stderr: child.stderr, once };
+      child.stdin?.on('error', () => {}); // the process may have closed it
+      const type = (text: string) => send(child.stdin, text);
+      return { pid, hasShell, stdout: child.stdout, stderr: child.stderr, once, type };
     }
     const [stdin, stdout, stderr] = pipes.ours;
-    child.once('exit', () => closeEnds([stdin]));
-    return { pid, hasShell, stdout: readFrom(stdout), stderr: readFrom(stderr), once };
+    // Most processes never get input, so the stream is made for the first.
+    let input: Socket | null = null;
+    let hasExited = false;
+    child.once('exit', () => {
+      hasExited = true;
+      if (input === null) closeEnds([stdin]);
+      else input.destroy();
+    });
+    const type = (text: string) => {
+      if (hasExited) return false;
+      input ??= new Socket({ fd: stdin, readable: false, writable: true }).on('error', () => {});
+      return send(input, text);
+    };
+    return { pid, hasShell, stdout: readFrom(stdout), stderr: readFrom(stderr), once, type };
   } finally {
     if (pipes !== null) closeEnds(pid === undefined ? [...pipes.theirs, ...pipes.ours] : pipes.theirs);
   }
@@ -61,6 +78,13 @@ function spawnLeader(
     stdio: pipes === null ? 'pipe' : withMark(pipes),
     detached: true, // a session and group of its own: Ctrl-C reaches it only through us
   });
+}
+
+/** Never blocks. What the pipe does not take waits in the stream. */
+function send(input: Writable | null, text: string): boolean {
+  if (input === null || !input.writable || input.writableLength > unreadInputMax) return false;
+  input.write(text);
+  return true;
 }
 
 function withMark({ theirs }: Pipes): (number | 'ignore')[] {

@@ -20,7 +20,7 @@ export interface Pipes {
   readonly id: string;
   /** The ends for the process: its standard input, output and error. */
   readonly theirs: readonly [number, number, number];
-  /** The ends for the supervisor. The first one is never written to. */
+  /** The ends for the supervisor. The first one takes what a user types. */
   readonly ours: readonly [number, number, number];
 }
 

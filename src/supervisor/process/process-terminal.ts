@@ -1,19 +1,21 @@
-/** The terminal of a process, for those who look at it or type into it. It outlives the instances of the process. */
-import type { ScreenListener, TerminalSize, TerminalViewer } from './leader.ts';
+/** The terminal or standard input of a process, for those who look at it or type into it. It outlives the instances of the process. */
+import type { GroupLeader, ScreenListener, TerminalSize, TerminalViewer } from './leader.ts';
 import { type TerminalLeader, usualSize } from './on-terminal.ts';
 
-type OpenTerminal = Pick<TerminalLeader, 'type' | 'watch' | 'watchScreen' | 'resize'>;
+type OpenTerminal = Pick<TerminalLeader, 'watch' | 'watchScreen' | 'resize'>;
 
 export class ProcessTerminal {
   /** Null while the process does not run on a terminal. */
   #open: OpenTerminal | null = null;
+  /** Null while no instance runs. */
+  #leader: Pick<GroupLeader, 'type'> | null = null;
   #size = usualSize;
   readonly #viewers = new Set<TerminalViewer>();
   /** The size of a viewer's own terminal, which counts until the last viewer has left. */
   #viewerSize: TerminalSize | null = null;
   #isWanted = false;
 
-  /** Whether the process runs on a terminal, into which somebody can type. */
+  /** Whether the process runs on a terminal. */
   get isOpen(): boolean {
     return this.#open !== null;
   }
@@ -33,9 +35,9 @@ export class ProcessTerminal {
     this.#isWanted = true;
   }
 
-  /** Types into it. Returns false if there is none. */
+  /** Types into the terminal, or else writes to the pipe. Returns false if the process takes no input now. */
   type(text: string): boolean {
-    return this.#open?.type(text) ?? false;
+    return this.#leader?.type?.(text) ?? false;
   }
 
   /** Shows it to somebody, until the returned function is called. Returns null if there is none. */
@@ -69,7 +71,8 @@ export class ProcessTerminal {
   }
 
   /** Call this when an instance starts or is gone. Null means that there is no terminal. */
-  replace(terminal: OpenTerminal | null): void {
+  replace(terminal: OpenTerminal | null, leader: Pick<GroupLeader, 'type'> | null = null): void {
+    this.#leader = leader;
     this.#open = terminal;
   }
 }

@@ -464,9 +464,9 @@ export class SupervisedProcess {
     const { greeting, cwd, ready, stopEarlyFile } = this.#spec;
     if (stopEarlyFile !== undefined && existsSync(stopEarlyFile)) rmSync(stopEarlyFile, { force: true });
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
-    const env = this.#instance.start(this.variables, streams, (group) => {
+    const env = this.#instance.start(this.variables, streams, (group, env) => {
       const isStarting = () => this.#state.type === 'running' && this.#lastReady < this.#starts;
-      this.#hints.begin({ group, spec: () => this.#spec, isStarting });
+      this.#hints.begin({ group, env, spec: () => this.#spec, isStarting });
     });
     if (env === null) return;
     const priors = this.#priorServers(this.#priorListeners);

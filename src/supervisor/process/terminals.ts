@@ -3,7 +3,7 @@ import type { ScreenListener, TerminalSize } from './leader.ts';
 import type { SupervisedProcess } from './process.ts';
 
 export interface Terminals {
-  /** Types into a process. Returns false if the process has no terminal. */
+  /** Types into a process. Without a terminal, the text goes to its standard input. Returns false if it takes no input now. */
   type(name: string, text: string): boolean;
   /** Resizes the terminal of a process, or all terminals if `name` is null. The size also applies after a restart. */
   resize(name: string | null, size: TerminalSize): void;

@@ -26,7 +26,7 @@ export const screenBindings = {
   load: { keys: ['w'], label: 'load', help: 'Start or stop 20 writes a second to the cluster' },
   stop: { keys: ['s'], label: 'stop/start', help: 'Stop the selected process, or start it' },
   restart: { keys: ['r'], label: 'restart', help: 'Restart it' },
-  type: { keys: ['a'], label: 'type', help: 'Type into its terminal' },
+  type: { keys: ['a'], label: 'type', help: 'Type into the process' },
   open: { keys: ['o'], label: 'open', help: 'Open its address in the browser' },
   copy: { keys: ['y'], label: 'copy', help: 'Copy the command of the last action' },
   output: { keys: ['enter'], label: 'output', help: 'Show the output of the selected process; elsewhere: zoom' },

@@ -24,8 +24,6 @@ export interface Choice {
   readonly action: DashboardAction;
   /** The question to ask first. Null if the action needs no confirmation. */
   readonly question: string | null;
-  /** The process that receives the keys as soon as the action has begun. */
-  readonly typesInto?: ProcessFacts;
 }
 
 export type Intent =
@@ -161,6 +159,9 @@ export function allChoices(observation: Observation): readonly Choice[] {
         : [
             choice(`Stop ${name}`, 'stop', name),
             choice(`Restart ${name}`, 'run', 'restart', name),
+            ...(process.tty || isMember(process)
+              ? []
+              : [choice(`Restart ${name} with a terminal`, 'run', 'restart', '--tty', name)]),
             ...(pid === null ? [] : [kill(`Kill ${name}`, name)]),
             state === 'paused'
               ? fault(`Resume ${name}`, { type: 'resume', target: name })

@@ -27,6 +27,7 @@ import { isOffered } from './offers.ts';
 import { relayIntent } from './relay-actions.ts';
 import { placeOf, type Replayed, type Stop, stepsAround, stepsOf } from './steps.ts';
 import { defaultZoom, type TimelineWindow, windowOf, zoomLevels } from './timeline.ts';
+import { editLine, type LineEdit, promptText } from './typed-line.ts';
 
 /** What the status line says. */
 export interface Notice {
@@ -50,8 +51,8 @@ export interface UiState {
   readonly dialog: Dialog | null;
   /** The process that gets the keys, until the user leaves it. */
   readonly typing: string | null;
-  /** The pid of that process when typing began. If it had no terminal, the input waits for its next instance. */
-  readonly typingPid: number | null;
+  /** The line that Enter sends to that process, if it runs on pipes. Null if it has a terminal, which gets each key. */
+  readonly typedLine: string | null;
   /** True while that process is down. The user may not have noticed, so the keys still must not act on the run. */
   readonly discardsInput: boolean;
   readonly theme: ThemeName;
@@ -67,7 +68,7 @@ export interface UiState {
 export type UiEffect =
   | { readonly type: 'act'; readonly action: DashboardAction }
   | { readonly type: 'copy'; readonly text: string }
-  /** Type the text into the terminal of this process. */
+  /** Send the text to the terminal or standard input of this process. */
   | { readonly type: 'type'; readonly into: string; readonly text: string }
   /** Show the log lines of this process, or of all. The pane's own filter may have changed since the last request. */
   | { readonly type: 'show-logs'; readonly of: string | null }
@@ -117,7 +118,7 @@ export function initialState(theme: ThemeName): UiState {
     frozen: null,
     dialog: null,
     typing: null,
-    typingPid: null,
+    typedLine: null,
     discardsInput: false,
     theme,
     notice: null,
@@ -142,8 +143,8 @@ export function settle(state: UiState, observation: Observation, layout: Layout)
 }
 
 /** Typing outlasts a restart, because keys that are meant for a debugger must not act on the run. */
-function receivesKeys({ name, state, tty, pid }: ProcessFacts, { typing, typingPid }: UiState): boolean {
-  return name === typing && state !== 'stopped' && (tty || state === 'stopping' || pid === null || pid === typingPid);
+function receivesKeys({ name, state, tty, pid }: ProcessFacts, { typing, typedLine }: UiState): boolean {
+  return name === typing && state !== 'stopped' && (tty || state === 'stopping' || pid === null || typedLine !== null);
 }
 
 export function update(state: UiState, event: InputEvent, context: Context): UiTransition {
@@ -162,6 +163,7 @@ export function update(state: UiState, event: InputEvent, context: Context): UiT
       return only({ ...state, typing: null, notice: null });
     if (state.discardsInput)
       return only(event.type === 'key' && event.key === 'ctrl-c' ? { ...state, typing: null, notice: null } : state);
+    if (state.typedLine !== null) return typeLine(state, typing, editLine(state.typedLine, event), context);
     return { state, effects: [{ type: 'type', into: typing, text: typedText(event, context.inputModes) }] };
   }
   switch (event.type) {
@@ -324,28 +326,28 @@ function toggleZoom(state: UiState): UiState {
     : { ...state, zoomed: true, zoomedFrom: state.focus };
 }
 
-/** Lets the user type into the selected process, or offers to give it a terminal first. */
-function typeInto(state: UiState, context: Context): UiTransition {
-  const { newest, isOver } = context;
+/** Lets the user type into the selected process. */
+function typeInto(state: UiState, { newest, isOver, layout, keymap }: Context): UiTransition {
   const process = newest.processes.find((process) => process.name === state.selected);
   if (process === undefined || isOver) return only(withNotice(state, 'No running process accepts input.'));
   const { name, pid, tty } = process;
   if (pid === null) return only(withNotice(state, `${name} is not running.`));
-  if (!tty) {
-    const action = { words: ['run', 'restart', '--tty', name] };
-    const question = `${name} has no terminal to type into. Restart it with one?`;
-    return choose(state, { label: `Restart ${name} with a terminal`, action, question, typesInto: process }, context);
-  }
-  return beginTyping(state, process, context);
-}
-
-function beginTyping(state: UiState, { name, pid }: ProcessFacts, { layout, keymap }: Context): UiTransition {
   const shown = layout.sections.some((section) => section.name === 'logs') ? state : withView(state, 'logs');
   const [end = ''] = keymap.keysOf('type-end');
-  const text = `You type into ${name}; ${keyText(end)} comes back`;
+  const text = `You type into ${name}${tty ? '' : ', and Enter sends the line'}; ${keyText(end)} comes back`;
   return {
-    state: { ...withNotice(shown, text), typing: name, typingPid: pid, logsOf: name, frozen: null },
+    state: { ...withNotice(shown, text), typing: name, typedLine: tty ? null : '', logsOf: name, frozen: null },
     effects: [{ type: 'show-answered', name }],
+  };
+}
+
+/** A pipe has no echo, so the notice shows the line. Nor does it carry signals, so Ctrl-C only ends typing. */
+function typeLine(state: UiState, into: string, edit: LineEdit | null, { layout }: Context): UiTransition {
+  if (edit === null) return only({ ...state, typing: null, notice: null });
+  const { line, sent } = edit;
+  return {
+    state: { ...withNotice(state, promptText(into, line, layout.width)), typedLine: line },
+    effects: sent === '' ? [] : [{ type: 'type', into, text: sent }],
   };
 }
 
@@ -463,19 +465,14 @@ function choose(state: UiState, choice: Choice, context: Context): UiTransition 
   return act(state, choice, context);
 }
 
-function act(state: UiState, { action, typesInto }: Choice, context: Context): UiTransition {
+function act(state: UiState, { action }: Choice, context: Context): UiTransition {
   const notice: Notice = { level: 'busy', text: commandText(action, context.named) };
-  const busy = { ...state, dialog: null, lastAction: action, notice };
-  const next = typesInto === undefined ? only(busy) : beginTyping(busy, typesInto, context);
-  return { ...next, effects: [{ type: 'act', action }, ...next.effects] };
+  return { state: { ...state, dialog: null, lastAction: action, notice }, effects: [{ type: 'act', action }] };
 }
 
-/** Shows the result of an action. If the restart for a terminal has failed, typing ends. */
-export function withResult(state: UiState, notice: Notice, { processes }: Observation): UiState {
-  if (state.typing === null) return { ...state, notice };
-  if (notice.level !== 'failed') return state;
-  const isUnchanged = processes.some(({ name, pid, tty }) => name === state.typing && pid === state.typingPid && !tty);
-  return { ...state, notice, typing: isUnchanged ? null : state.typing };
+/** Shows the result of an action. While the user types, only a failure replaces the notice about that. */
+export function withResult(state: UiState, notice: Notice): UiState {
+  return state.typing === null || notice.level === 'failed' ? { ...state, notice } : state;
 }
 
 function onMouse(state: UiState, event: MouseEvent, context: Context): UiTransition {

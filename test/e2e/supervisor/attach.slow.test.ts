@@ -52,7 +52,7 @@ describe('clusterctl attach', () => {
     await supervisor.seen(/up/);
     const unknown = clusterctl(['attach', 'nosuch']);
     expect((await unknown.ended).code).toBe(1);
-    expect(unknown.stderr).toBe('clusterctl: unknown proc: nosuch\n');
+    expect(unknown.stderr).toMatch(/^clusterctl: unknown proc: nosuch \(processes: .+\)\n$/);
     const logs = clusterctl(['logs']);
     expect((await logs.ended).code).toBe(1);
     expect(logs.stderr).toContain(`process ${supervisor.child.pid} keeps no log history: clusterctl attach shows`);

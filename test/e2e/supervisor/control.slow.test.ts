@@ -91,7 +91,11 @@ describe('clusterctl run, from another terminal', () => {
     expect(await command(['run', 'start', 'web'])).toEqual(['', '', 0]);
     expect(await command(['run', 'restart', 'db', 'web'])).toEqual(['', '', 0]);
     expect(await command(['run', 'status'])).toEqual(['*web\n*db\n', '', 0]);
-    expect(await command(['run', 'stop', 'nosuch'])).toEqual(['', 'clusterctl: unknown proc: nosuch\n', 1]);
+    expect(await command(['run', 'stop', 'nosuch'])).toEqual([
+      '',
+      expect.stringMatching(/^clusterctl: unknown proc: nosuch \(processes: .+\)\n$/),
+      1,
+    ]);
     expect(await command(['run', 'start', 'nosuch'])).toEqual(['', 'clusterctl: unknown name: nosuch\n', 1]);
     expect(await command(['run', 'restart-all'])).toEqual(['', '', 0]);
     expect(await command(['run', 'stop-all'])).toEqual(['', '', 0]);
@@ -236,7 +240,11 @@ describe('clusterctl wait', () => {
     await command(['run', 'stop', 'web']);
     expect(await ended).toEqual(['', '', 0]);
     expect((await command(['wait', '--timeout=0s']))[1]).toContain('gave up waiting: web is stopped');
-    expect(await command(['wait', 'nosuch'])).toEqual(['', 'clusterctl: unknown proc: nosuch\n', 1]);
+    expect(await command(['wait', 'nosuch'])).toEqual([
+      '',
+      expect.stringMatching(/^clusterctl: unknown proc: nosuch \(processes: .+\)\n$/),
+      1,
+    ]);
   });
 
   it('does not wait for a leader where this run has no cluster', async () => {

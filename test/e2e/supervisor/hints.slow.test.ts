@@ -10,7 +10,7 @@ it('the log has hints for a missing terminal, a wrong port, buffered Python, bas
   write({
     'quiet.py': 'echo started >&2; exec sleep 100',
     'loud.py': 'echo /dev/tty is fine; exec sleep 100',
-    '.env': 'PATH=./bin:$PATH',
+    '.env': 'PATH=./bin:$PATH\nPYTHONUNBUFFERED=',
     Procfile: `venv: echo '/bin/sh: 1: source: not found' >&2\nloud: sh loud.py\nquiet: sh quiet.py\nask: read x < /dev/tty\nweb: node -e "net.createServer().listen(0, '127.0.0.1')"`,
     'clusterctl.yaml': 'processes: { web: { ready: port } }',
   });

@@ -1,4 +1,5 @@
 /** Processes that run on a pseudo-terminal, in the built program. */
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -150,4 +151,23 @@ it('can be used from another terminal while the run is in the background', async
   } finally {
     await execa(bin, ['stop'], { ...options, reject: false });
   }
+});
+
+it.each([
+  ['a pipe', `printf 'Name? '; read name; echo "hello $name"`],
+  [
+    'a socket',
+    `node -e "console.log('Name?'); process.stdin.once('data', (name) => { console.log('hello ' + name); process.exit(); })"`,
+  ],
+])('are not needed for attach to send a line to %s', async (_, command) => {
+  writeFileSync(join(cwd, 'clusterctl.yaml'), 'defaults: { tty: false }\n');
+  const run = start(`ask: ${command}\n`);
+  onTestFinished(() => void run.kill());
+  await once(run.stdout, 'data');
+  const attach = { file: bin, args: ['attach', 'ask'], cwd, env: environmentIn(cwd), columns: 80, rows: 24 };
+  const terminal = new DashboardTerminal(attach);
+  await terminal.shows(/Name\?/);
+  terminal.type('Bobb\x7f\r');
+  expect((await run).stdout).toMatch(/hello Bob$/m);
+  expect(await terminal.ended).toBe(0);
 });

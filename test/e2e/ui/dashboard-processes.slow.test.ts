@@ -22,13 +22,11 @@ describe.skipIf(skipped !== null)(
   `the dashboard${skipped === null ? '' : ` (${skipped})`}`,
   { timeout: 120_000 },
   () => {
-    it('sends keys to a debugger that it has restarted with a terminal', async () => {
-      const { terminal, shows } = await start(
-        'web: [ -t 0 ] || exec sleep 1000; while read -r line; do echo "got $line"; done\n',
-      );
+    it('sends lines to a debugger that waits on a pipe', async () => {
+      const { terminal, shows } = await start('web: [ ! -t 0 ] && while read -r line; do echo "got $line"; done\n');
       await shows(/web +● running/);
-      await terminal.type('ayp x\r');
-      await shows(/web +● running[\s\S]*got p x[\s\S]*You type into web/);
+      await terminal.type('ap x\rnext');
+      await shows(/web +● running[\s\S]*got p x[\s\S]*web> next/);
     });
 
     it('shows a stopped process as stopped, and a killed one as down', async () => {

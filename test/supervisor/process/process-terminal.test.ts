@@ -11,7 +11,6 @@ beforeEach(() => {
   sizes = [];
   terminal = new ProcessTerminal();
   terminal.replace({
-    type: () => true,
     watch: () => () => {},
     watchScreen: () => () => {},
     resize: (size) => sizes.push(size),

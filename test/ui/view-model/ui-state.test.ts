@@ -194,10 +194,19 @@ describe('typing into a process', () => {
     expect(state).toMatchObject({ typing: null, logsOf: 'web' });
   });
 
-  it('offers a terminal to a process without one, and requires a running process', () => {
-    const without = { ...calm, processes: [{ ...web, tty: false }] };
-    expect(press(without, 'a').state.dialog?.type).toBe('confirm');
-    expect(commands(without, 'a', 'y')).toEqual(['clusterctl run restart --tty web']);
+  it('sends edited lines to a process on pipes, without a restart', () => {
+    const onPipes = { ...calm, processes: [{ ...web, tty: false }] };
+    const keys = ['a', 'q', 'ctrl-u', 'p', 'space', 'y', 'backspace', 'x'];
+    expect(press(onPipes, ...keys).state.notice?.text).toBe('web> p x▏');
+    const { state, effects } = press(onPipes, ...keys, 'enter', 'c', 'ctrl-c');
+    expect(effects).toEqual([
+      { type: 'show-answered', name: 'web' },
+      { type: 'type', into: 'web', text: 'p x\n' },
+    ]);
+    expect(state.typing).toBeNull();
+  });
+
+  it('requires a running process', () => {
     expect(press({ ...calm, processes: [{ ...web, pid: null }] }, 'a').state.notice?.text).toBe('web is not running.');
   });
 
