@@ -1,22 +1,18 @@
 /** Makes the runtimes that buffer their output to a pipe write each line at once. A signal would end them with the lines unwritten. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { unbufferedVariables } from '../../../run/unbuffered.ts';
 
 const stdbufMs = 5_000;
 
 /** Returns a function that gives the variables to add to the environment of a process. `folder` gets a file that Ruby loads. */
 export function unbuffering(folder: string): (env: EnvironmentVariables) => EnvironmentVariables {
-  const rubyFile = join(folder, 'unbuffered.rb');
-  writeFileSync(rubyFile, '$stdout.sync = true\n');
   const library = stdbufLibrary();
   return (env) => {
     const before = (name: string, option: string) => ({ [name]: `${option} ${env[name] ?? ''}`.trim() });
     return {
-      PYTHONUNBUFFERED: env['PYTHONUNBUFFERED'] ?? '1',
-      // RUBYOPT has no quoting.
-      ...(!/\s/.test(rubyFile) && before('RUBYOPT', `-r${rubyFile}`)),
+      ...unbufferedVariables(env, folder),
       // PERL5OPT takes code only after the name of a module. With (), that imports nothing.
       ...before('PERL5OPT', '-Mstrict();$|=1'),
       ...(library !== null &&
