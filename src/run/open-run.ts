@@ -2,6 +2,7 @@ import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { movedRunProblem } from '../supervisor/control/living-runs.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
+import { filePortWarnings, inheritedWarnings } from './changed-values.ts';
 import { inheritHistory } from './former-history.ts';
 import { HarmGuard } from './harm-guard.ts';
 import { takenFixedPorts } from './isolated.ts';
@@ -54,7 +55,13 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
     const ownFiles = plan.planned.specs.flatMap((spec) =>
       ownEnvFiles(processSettings(spec, plan.config, plan.options).all, plan.options),
     );
-    reportAll([...unusedLineWarnings(plan.fileVariables, ownFiles), ...warningsOf(prepared.value), ...taken], report);
+    const ports = prepared.value.flatMap(({ process }) => process.port ?? []);
+    const ofEnvFiles = [
+      ...unusedLineWarnings(plan.fileVariables, ownFiles),
+      ...inheritedWarnings(plan),
+      ...(plan.options.isIsolated ? [] : filePortWarnings(plan, ports)),
+    ];
+    reportAll([...ofEnvFiles, ...warningsOf(prepared.value), ...taken], report);
     if (taken.length > 0 || !(await portsAreFree(prepared.value, plan.options.isIsolated, report)))
       return err('failed');
     if (guard.reason !== null) return failed(guard.reason);

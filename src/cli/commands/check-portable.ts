@@ -5,7 +5,13 @@ import { counted, listed } from '../../base/english.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfileText, usable } from '../../run/read-procfile.ts';
+import {
+  describeInherited,
+  type InheritedReference,
+  inheritedReferences,
+} from '../../supervisor/env-file/inherited.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
+import { defaultEnvRules } from '../../supervisor/env-file/rules.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { comparePortability, type Difference, type Portability } from '../../supervisor/procfile/portable.ts';
 import { tools } from '../../supervisor/procfile/tools.ts';
@@ -35,20 +41,30 @@ export function checkPortable(run: RunOptions, flags: OutputValues): number {
     folder: folder === '' ? null : folder,
     savedAs,
   };
-  const found = comparePortability(text, setting);
+  const ofProcfile = comparePortability(text, setting);
+  const inherited = inheritedReferences(variables.value, process.env, run.envRules ?? defaultEnvRules);
+  const found = { ...ofProcfile, differences: [...ofProcfile.differences, ...inherited.map(inheritedDifference)] };
   const names = procfile.value.entries.map((entry) => entry.name);
   printResult(flags, jsonOf(name, text, names, found), linesOf(name, names, found));
   return found.differences.length === 0 ? exitCode.ok : exitCode.failed;
 }
 
+/** goreman builds a value from the file's own lines, whatever the environment has. */
+function inheritedDifference(found: InheritedReference): Difference {
+  const { key, file, line } = found.overridden;
+  const { subject, hint } = describeInherited(found);
+  const message = `the ${key} of your environment does not change ${subject}`;
+  return { file, line, column: 1, code: 'inherited', tools: ['goreman'], message, hint };
+}
+
 function linesOf(file: string, entries: readonly string[], { differences }: Portability): string[] {
   const lines = differences.map(
-    (difference) => `${file}:${difference.line}:${difference.column}: ${describe(difference)}`,
+    (difference) => `${difference.file ?? file}:${difference.line}:${difference.column}: ${describe(difference)}`,
   );
   const last =
     differences.length === 0
       ? `portable: ${listed(tools, 'and')} run the same (${entries.join(', ')})`
-      : `not portable: ${counted(differences.length, 'difference')} in ${counted(new Set(differences.map((difference) => difference.line)).size, 'line')}`;
+      : `not portable: ${counted(differences.length, 'difference')} in ${counted(new Set(differences.map((one) => `${one.file}:${one.line}`)).size, 'line')}`;
   return [...lines, last];
 }
 

@@ -16,7 +16,7 @@ const quoting = 'single quotes around the value keep a $';
  * A login sets these, so their values in the environment are no choice to override a file: `USER=app` and `URL=db://$USER@host`
  * mean app, whoever is logged in.
  */
-const loginVariable =
+export const loginVariable =
   /^(?:USER|USERNAME|LOGNAME|UID|GID|HOME|SHELL|PATH|PWD|OLDPWD|SHLVL|HOSTNAME|MAIL|TERM|TMPDIR|DISPLAY|LANG|LANGUAGE|LC_\w+)$/;
 /** A password hash in crypt's format: a scheme such as `$2b` or `$argon2id`, and at least two fields. */
 const passwordHash = /\$\$?(?:\d\w*|argon2\w*|scrypt|pbkdf2[\w-]*|apr1|g?y(?=\$j))(?:\$[\w./+=-]+(?:,\w+=\w+)*){2,}/;

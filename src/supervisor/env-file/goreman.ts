@@ -87,6 +87,8 @@ export class GoremanParser {
     }
     if (warning !== undefined)
       this.#draft.report(start, warning, { severity: 'warning', qualifierCode: 'unset-variable' });
+    if (quote === null && /^`.*`$/.test(text))
+      this.#draft.report(start, backticks(key), { severity: 'warning', qualifierCode: 'env-line' });
 
     const errorIfUsed = expanded.errorIfUsed ? this.#draft.problemAt(start, expanded.errorIfUsed) : inherited;
     const { line } = this.#draft.placeOf(start);
@@ -118,6 +120,14 @@ export class GoremanParser {
   #restOfLine(): string {
     return this.#text.slice(this.#at, lineEnd(this.#text, this.#at));
   }
+}
+
+function backticks(key: string): Defect {
+  return {
+    code: 'backticks',
+    message: `the value of ${key} keeps its backticks, which dotenv and node --env-file would remove`,
+    hint: 'use single quotes instead, or around them',
+  };
 }
 
 /** Removes a comment. A `#` begins a comment only after a blank: #ff0000 is a colour. */

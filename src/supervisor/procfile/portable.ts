@@ -7,6 +7,8 @@ import { type Reading, readAs, type Tool, type ToolReading, tools } from './tool
 
 /** Something that some tools do differently. */
 export interface Difference {
+  /** The env file that has the line. Absent for the Procfile. */
+  readonly file?: string;
   /** Counted from 1. */
   readonly line: number;
   /** In characters (code points), counted from 1. */
