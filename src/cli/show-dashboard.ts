@@ -1,4 +1,6 @@
 /** Shows the dashboard in a process that supervises nothing: for a recording, or for the run of another process. */
+import { randomUUID } from 'node:crypto';
+import { Guard } from '../supervisor/process/guard.ts';
 import type { Dashboard } from '../ui/dashboard.ts';
 import type { DashboardSource } from '../ui/source.ts';
 import type { DashboardSettings } from './dashboard-settings.ts';
@@ -14,7 +16,9 @@ export async function showDashboard(
   onOpen?: (dashboard: Pick<Dashboard, 'report' | 'lent'>, close: (code: number) => void) => void,
 ): Promise<number> {
   const { openDashboard } = await (await import('./load-dashboard.ts')).loadDashboard();
-  return new Promise((resolve, reject) => {
+  // It has no processes to kill, and only restores the terminal after a SIGKILL.
+  const guard = new Guard(randomUUID());
+  return new Promise<number>((resolve, reject) => {
     const close = (code: number) => {
       dashboard.close();
       resolve(code);
@@ -31,9 +35,9 @@ export async function showDashboard(
       offsetMinutes: -new Date().getTimezoneOffset(),
       tour: null,
       onQuit: () => close(exitCode.ok),
-      onTerminalTaken: () => {},
+      onTerminalTaken: (undo) => guard.terminalTaken(undo),
       onFailed: reject,
     });
     onOpen?.(dashboard, close);
-  });
+  }).finally(() => guard.close());
 }

@@ -34,7 +34,8 @@ async function feed(
   interrupted: Promise<void>,
 ): Promise<Result<void, string>> {
   const { execa } = await import('execa');
-  const { exitCode, signal, cause } = await execa('/bin/sh', ['-c', command], {
+  // Without the trap, dash dies of a Ctrl-C that the pager survives, and the pager would read the keyboard beside the dashboard.
+  const { exitCode, signal, cause } = await execa('/bin/sh', ['-c', `trap : INT QUIT; ${command}`], {
     stdin: inTurns(pieces),
     stdout: 'inherit',
     stderr: 'inherit',

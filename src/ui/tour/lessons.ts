@@ -34,6 +34,8 @@ export interface Lesson {
   choices(now: Observation): readonly string[];
   /** Returns the right one of these, or null if there is none at the moment. */
   answer(now: Observation): string | null;
+  /** Returns the right one then, if the question still has one after the user has healed the fault. */
+  pastAnswer?(outcome: Values): string | undefined;
 }
 
 /** So many new entries come only from clients. */
@@ -106,6 +108,7 @@ export const lessons: readonly Lesson[] = [
     },
     choices: names,
     answer: (now) => isolatedIn(now)?.name ?? null,
+    pastAnswer: ({ old }) => old,
   },
   {
     name: 'reads',

@@ -130,7 +130,8 @@ export function turnPage(tour: TourState, binding: TourBinding, now: Observation
       const lesson = lessonOf(tour);
       const text = lesson?.choices(now)[letters.indexOf(binding)];
       if (lesson === null || tour.page !== 'question' || text === undefined) return null;
-      return { ...tour, answer: { text, isRight: text === lesson.answer(now) } };
+      if (tour.answer?.isRight === true) return tour;
+      return { ...tour, answer: { text, isRight: text === (lesson.answer(now) ?? lesson.pastAnswer?.(tour.outcome)) } };
     }
     default:
       return unreachable(binding);

@@ -80,7 +80,7 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
     if (voters.every(({ member }) => member.role === null))
       return { text: 'No member has reported its role', style: 'warn' };
     // A write waits for the next leader, unless its member has already forwarded it to the last one.
-    return { text: `No leader, ${share}: writes may fail`, style: 'warn' };
+    return { text: `${leaderlessText(groups, quorum)}, ${share}: writes may fail`, style: 'warn' };
   }
   const { one: leader, reached } = led;
   if (reached.filter((peer) => replicates(leader, peer, steady)).length < quorum)
@@ -91,7 +91,19 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
   if (stopping === count) return { text: `${share}: writes fail`, style: 'bad' };
   if (leader.state === 'running' && hasFailedCheck(leader))
     return { text: `${share}: the leader's last check failed`, style: 'warn' };
-  return { text: `${share}: writes work`, style: count - stopping === voters.length ? 'dim' : 'warn' };
+  // The row of a single member says that it is cut off, but those of a minority need a counterpart.
+  const hasMinority = groups.some(
+    (group) => group.reached.length > 1 && !group.reached.some((one) => reached.includes(one)),
+  );
+  const where = hasMinority ? printable(` at ${reached.map(({ name }) => name).join(', ')}`) : '';
+  return { text: `${share}: writes work${where}`, style: count - stopping === voters.length ? 'dim' : 'warn' };
+}
+
+/** Says why no leader has a quorum. A member keeps its star for as long as it believes that it leads. */
+function leaderlessText(groups: readonly { one: Member; reached: readonly Member[] }[], quorum: number): string {
+  const claimant = groups.find(({ one }) => one.member.role === 'leader' && takesPartInRaft(one));
+  if (claimant === undefined) return 'No leader';
+  return claimant.reached.length < quorum ? 'Leader cut off' : 'Leader of an old term';
 }
 
 /** With authentication, etcd may refuse to list its members. Those that are down may then have been removed. */

@@ -14,6 +14,7 @@ import { clockMsText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
 import type { StyleName } from '../theme.ts';
+import { isHandover, withoutHandoverEnds } from './handovers.ts';
 import { type Line, lineWidth, printable, span } from './line.ts';
 
 /** The rows that explain an election: the new leader, its votes, its campaign, and the cause. */
@@ -43,7 +44,9 @@ export function eventLines(
   replayKey: string | null = null,
 ): Line[] {
   const nameOf = namesIn(observation);
-  const events = observation.events.filter(({ atMs }) => atMs <= toMs).reverse();
+  const events = withoutHandoverEnds(observation.events)
+    .filter(({ atMs }) => atMs <= toMs)
+    .reverse();
   const chosen = new Map<RunEvent, readonly Line[]>();
   let free = count;
   const elected = lastElected(observation.events);
@@ -51,7 +54,10 @@ export function eventLines(
     if (free === 0 || chosen.has(event)) return;
     const why = explanationOf(event, observation, width - explanationIndent);
     const isPreVote = event.type === 'election' && campaignBehind(event, observation)?.isPreVote === true;
-    const line = [span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'), ...eventSpans(event, nameOf, isPreVote)];
+    const line = [
+      span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'),
+      ...eventSpans(event, nameOf, observation.events, isPreVote),
+    ];
     const offer = event === elected && replayKey !== null ? [span(`  ${replayKey} replays it`, 'accent')] : [];
     const lines = [lineWidth([...line, ...offer]) <= width ? [...line, ...offer] : line];
     if (why !== null && free > 1) lines.push([span(' '.repeat(explanationIndent)), span(why, 'dim')]);
@@ -123,20 +129,23 @@ const explanationIndent = 15;
 /**
  * Says how a leader was elected, or why a campaign failed. Null if there is nothing to say, or nobody has reported the
  * votes. The tally comes first, because the tally decides. A narrow line names only the voters that have not voted for
- * the member.
+ * the member, and says so.
  */
 function explanationOf(event: RunEvent, observation: Observation, width: number): string | null {
   const campaign = campaignBehind(event, observation);
   if (campaign === null || (event.type === 'election' && !isFailed(campaign))) return null;
   const votes = printable(ballotsText(campaign));
   if (votes === '') return reasonText(campaign);
-  const ballots = new Map([...campaign.ballots].filter(([, { type }]) => type !== 'granted'));
-  const [all, missing] = [votes, printable(ballotsText({ ...campaign, ballots }))].map((text) =>
-    text === '' ? tallyText(campaign) : `${tallyText(campaign)}: ${text}`,
+  const all = `${tallyText(campaign)}: ${votes}`;
+  const namesOf = (type: string) =>
+    [...campaign.ballots].flatMap(([name, ballot]) => (ballot.type === type ? name : []));
+  const others = Object.entries({ 'refused by': namesOf('refused'), 'no answer from': namesOf('unanswered') }).flatMap(
+    ([words, names]) => (names.length === 0 ? [] : printable(`${words} ${names.join(', ')}`)),
   );
+  const missing = [tallyText(campaign), ...others].join('; ');
   const brief = reasonText(campaign, true);
   const forms = [`${all} · ${reasonText(campaign)}`, `${all} · ${brief}`, `${missing} · ${brief}`];
-  return forms.find((form) => displayWidth(form) <= width) ?? missing ?? null;
+  return forms.find((form) => displayWidth(form) <= width) ?? missing;
 }
 
 /**
@@ -154,8 +163,22 @@ function isDetail(event: RunEvent, led: ReadonlySet<string>): boolean {
   }
 }
 
-/** Returns what happened as a sentence. `isPreVote`: a campaign has not got beyond its pre-vote. */
-export function eventSpans(event: RunEvent, nameOf: NameOf, isPreVote = false): Line {
+/** Whether a fault had paused the member when it lost the lead. The two events may be recorded in either order. */
+function wasPaused(name: string, lostMs: number, events: readonly RunEvent[]): boolean {
+  const isHealed = (id: string) =>
+    events.some((one) => one.type === 'fault-healed' && one.id === id && one.atMs < lostMs);
+  return events.some(
+    (one) =>
+      one.type === 'fault-injected' &&
+      one.fault.type === 'pause' &&
+      one.fault.targets.includes(name) &&
+      one.atMs <= lostMs + aftermathMs &&
+      !isHealed(one.fault.id),
+  );
+}
+
+/** Returns what happened as a sentence. `events` are those around it. `isPreVote`: a campaign has not got beyond its pre-vote. */
+export function eventSpans(event: RunEvent, nameOf: NameOf, events: readonly RunEvent[] = [], isPreVote = false): Line {
   const mark = marks.find((one) => one.type === event.type);
   const sign = span(`${mark?.sign ?? '·'} `, mark?.style ?? 'dim');
   switch (event.type) {
@@ -167,11 +190,12 @@ export function eventSpans(event: RunEvent, nameOf: NameOf, isPreVote = false): 
         from === null || nameOf(from) === nameOf(to) ? 'without a leader' : `after ${printable(nameOf(from))}`;
       return [...subject, span(`, ${atLeast(event)}`), span(latencyText(downtimeMs), 'leader'), span(` ${after}`)];
     }
-    case 'leader-lost':
-      return [
-        sign,
-        span(`${printable(nameOf(event.from))} leads no more${event.term === null ? '' : ` (term ${event.term})`}`),
-      ];
+    case 'leader-lost': {
+      const name = nameOf(event.from);
+      // A paused member still believes that it leads.
+      const what = wasPaused(name, event.atMs, events) ? 'is paused as leader' : 'leads no more';
+      return [sign, span(`${printable(name)} ${what}${event.term === null ? '' : ` (term ${event.term})`}`)];
+    }
     case 'two-leaders':
       return [sign, span(printable(rivalsText(event.members)), 'bad')];
     case 'two-leaders-ended':
@@ -184,6 +208,7 @@ export function eventSpans(event: RunEvent, nameOf: NameOf, isPreVote = false): 
         ),
       ];
     case 'fault-injected':
+      if (isHandover(event.fault)) return [span('→ ', 'leader'), span(printable(event.fault.text))];
       return [sign, span(`${event.fault.id} `, 'fault'), span(printable(event.fault.text))];
     case 'fault-effective':
       return [sign, span(`${event.id} `, 'fault'), span(`effective after ${latencyText(event.afterMs)}`)];

@@ -2,6 +2,7 @@
 import { splitBrainPeriods, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import { eventsMax, type FaultFacts, type Observation, type RunEvent } from '../../supervisor/observe/model.ts';
 import type { NameOf } from '../../supervisor/observe/process-names.ts';
+import { isHandover } from './handovers.ts';
 
 /** The time from `fromMs` up to but not including `toMs`, which is Infinity while it goes on. */
 export interface Interval {
@@ -41,6 +42,7 @@ export function lanesOf(events: readonly RunEvent[], nameOf: NameOf): ReadonlyMa
         lane(event.name).down.end(event.atMs);
         break;
       case 'fault-injected':
+        if (isHandover(event.fault)) break;
         targets.set(event.fault.id, hit(event.fault));
         for (const name of hit(event.fault)) lane(name).faulted.begin(event.atMs);
         break;

@@ -149,7 +149,9 @@ const columns: readonly Column[] = [
     cell: (process) => {
       if (!isEtcd(process) || process.state === 'stopped') return nothing;
       const { healthMs, clientError } = process.member;
-      return latency(healthMs, slowHealthMs) ?? (clientError === null ? nothing : span('none', 'bad'));
+      return (
+        latency(healthMs, slowHealthMs) ?? (clientError === null ? nothing : span(failedCheckText(clientError), 'bad'))
+      );
     },
   },
   {
@@ -403,4 +405,10 @@ function trimmed(line: readonly Span[], width: number): Line {
   if (lineWidth(body) <= width) return body;
   const [marker = span(''), name = span('')] = body;
   return [marker, { ...name, text: clip(name.text, Math.max(1, width - markerWidth)) }];
+}
+
+/** A check that has timed out only shows that the member is slow, so its cell has the timeout as a lower bound. */
+function failedCheckText(clientError: string): string {
+  const [, seconds] = /^no answer within ([\d.]+) s$/.exec(clientError) ?? [];
+  return seconds === undefined ? 'failed' : `>${seconds}s`;
 }

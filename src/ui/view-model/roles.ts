@@ -1,4 +1,5 @@
 /** Describes the state of a process with a word and a symbol, so that it is readable without colours. Pure. */
+import { quorumOf } from '../../base/quorum.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import {
   isEtcd,
@@ -18,7 +19,7 @@ export interface RoleView {
 }
 
 /** How many of its links a member has lost to faults. */
-export type Reach = 'whole' | 'partly' | 'cut-off';
+export type Reach = 'whole' | 'partly' | 'minority' | 'cut-off';
 
 /** The sign of a process that has failed, or was killed. */
 export const failedBadge = '✗';
@@ -93,13 +94,17 @@ export function serviceRole({ name, isUp }: ServiceFacts, { faults }: Observatio
 
 function withReach(role: RoleView, reach: Reach): RoleView {
   if (reach === 'cut-off') return { ...role, text: `${role.text}, cut off`, style: 'fault' };
+  if (reach === 'minority') return { ...role, text: `${role.text}, minority`, style: 'fault' };
   return reach === 'partly' ? { ...role, text: `${role.text}, link cut` } : role;
 }
 
-/** Returns whether faults cut all directions of all links of a member, some of them, or none. */
+/** Returns whether faults cut all directions of all links of a member, some of them, or none. `minority`: it has peers, but too few. */
 export function reachOf(name: string, { links, faults }: Pick<Observation, 'links' | 'faults'>): Reach {
   const mine = links.filter((link) => link.from === name || link.to === name);
   const cut = mine.filter((link) => isCut(faults, link.from, link.to)).length;
   if (cut === 0) return 'whole';
-  return cut === mine.length ? 'cut-off' : 'partly';
+  if (cut === mine.length) return 'cut-off';
+  const peers = mine.flatMap(({ from, to }) => (from === name ? to : []));
+  const reached = peers.filter((peer) => !isCut(faults, name, peer) && !isCut(faults, peer, name)).length;
+  return reached > 0 && reached + 1 < quorumOf(peers.length + 1) ? 'minority' : 'partly';
 }

@@ -6,10 +6,11 @@ import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { atLeast } from '../../supervisor/observe/event-text.ts';
 import { clockText, elapsedText, latencyText } from '../../supervisor/observe/format.ts';
 import { isMember, type Observation, type ProcessFacts, type RunEvent } from '../../supervisor/observe/model.ts';
-import { namesIn } from '../../supervisor/observe/process-names.ts';
+import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
 import { processStyle } from '../theme.ts';
 import { type Axis, axisOf, type Cell, columnOf, covered, joined } from './axis.ts';
 import { electionRows, eventLines, eventSpans, lessonEvents, marks } from './event-lines.ts';
+import { isHandover, withoutHandoverEnds } from './handovers.ts';
 import { absencesOf, type Interval, lanesOf, type TimelineLane } from './lanes.ts';
 import { clipLine, type Line, padTo, printable, shortName, span, spread } from './line.ts';
 import { type Step, stepLines, winningSteps } from './steps.ts';
@@ -107,11 +108,22 @@ export function timelineView(
   const captions =
     steps === null
       ? storyLines(listed, shown.toMs, { width, height: room }, offsetMinutes, replayKey)
-      : stepLines(steps.all, steps.at, { width, height: room }, steps.newest ?? observation, offsetMinutes, eventSpans);
+      : stepLines(
+          steps.all,
+          steps.at,
+          { width, height: room },
+          steps.newest ?? observation,
+          offsetMinutes,
+          spansIn(observation),
+        );
   return {
     range,
     lines: [...drawn, ...marks, ...scale, ...captions].slice(0, height).map((line) => clipLine(line, width)),
   };
+}
+
+function spansIn({ events }: Observation): (event: RunEvent, nameOf: NameOf) => Line {
+  return (event, nameOf) => eventSpans(event, nameOf, events);
 }
 
 type LaneOwner = Pick<ProcessFacts, 'name' | 'colourIndex'>;
@@ -138,7 +150,7 @@ function storyLines(
   const steps = height > eventRowsMin ? winningSteps(observation, toMs) : [];
   const lines = [
     [span('The last election, message by message:', 'title')],
-    ...stepLines(steps, -1, { width, height: steps.length }, observation, offsetMinutes, eventSpans),
+    ...stepLines(steps, -1, { width, height: steps.length }, observation, offsetMinutes, spansIn(observation)),
   ];
   const election = steps.length > 0 && lines.length <= height - eventRowsMin ? lines : [];
   return [
@@ -220,7 +232,8 @@ function stripLine(
 
 function marksLine(events: readonly RunEvent[], axis: Axis, labelWidth: number): Line {
   const ranks = new Map<number, number>();
-  for (const event of events) {
+  for (const event of withoutHandoverEnds(events)) {
+    if (event.type === 'fault-injected' && isHandover(event.fault)) continue;
     if (event.atMs < axis.fromMs || event.atMs > axis.toMs) continue;
     const rank = marks.findIndex((mark) => mark.type === event.type);
     const column = Math.min(axis.columns - 1, columnOf(event.atMs, axis));

@@ -54,6 +54,8 @@ export function costText(
 ): string {
   const lostMs = atMs - (downtimeMs ?? 0) - noticedMs;
   const hit = writes
+    // A write that was slow before the loss has another cause, such as the previous election.
+    .filter((write) => write.atMs >= lostMs - slowWriteMs)
     .filter((write) => write.atMs <= atMs && write.atMs + (write.tookMs ?? nowMs - write.atMs) >= lostMs)
     .map((write) => outcomeOf(write, nowMs));
   const count = (outcome: Outcome) => hit.filter((one) => one === outcome).length;

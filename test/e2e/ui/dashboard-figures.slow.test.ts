@@ -86,7 +86,7 @@ it('names who is paused, and says when no quorum is left', async () => {
   await terminal.shows(new RegExp(`2/3 up.*! 1 fault[\\s\\S]*^[ ▸] ${follower} +‖ paused`, 'm'), measuredMs);
   await terminal.shows(/2 of 3 connected: writes work/, measuredMs);
   await expectSoon(() => figures(follower, ['ELECTION TIMER', 'COMMIT/S', 'SYNC99']), /^- - -$/);
-  await expectSoon(() => figures(follower, ['CPU', 'HEALTH']), /^0% none$/);
+  await expectSoon(() => figures(follower, ['CPU', 'HEALTH']), /^0% >1s$/);
   await fault('pause', 'leader');
   await terminal.shows(/No quorum, 1 of 3 connected: writes time out/, measuredMs);
 });
@@ -128,7 +128,7 @@ it('counts down to the campaign of a member that hears nothing, and marks its li
   await expectSoon(links, /≠ cut by f/);
   await expectSoon(() => figure(follower, 'ELECTION TIMER'), /^(?:0\.[4-9]|[1-9]\.\d)s of /);
   await terminal.shows(new RegExp(`^[ ▸] ${follower} +△ pre-candidate, cut off `, 'm'), measuredMs);
-  await expectSoon(() => figures(follower, ['HEALTH', 'COMMIT/S']), /^none 0$/);
+  await expectSoon(() => figures(follower, ['HEALTH', 'COMMIT/S']), /^(?:>1s|failed) 0$/);
 });
 
 it('shows how far a member is behind, and how slow a disk is', async () => {

@@ -237,3 +237,22 @@ describe('a second start', () => {
     await expect.poll(starts).toBe(2);
   });
 });
+
+it('leaves neither the alternate screen nor mouse reports after SIGKILL', async () => {
+  await startDetached(worker);
+  // The shell keeps the terminal open.
+  const args = ['-c', `sh -c 'echo $$ > pid; exec "$0" dashboard' '${bin}'; exec sleep 600`];
+  const terminal = new DashboardTerminal({
+    file: '/bin/sh',
+    args,
+    cwd,
+    env: environmentIn(cwd),
+    columns: 100,
+    rows: 30,
+  });
+  terminals.push(terminal);
+  await terminal.shows(/1\/1 up/);
+  process.kill(Number(readFileSync(join(cwd, 'pid'), 'utf8')), 'SIGKILL');
+  await expect.poll(() => terminal.bytes).toContain('\x1b[?1049l');
+  expect(terminal.bytes).toContain('\x1b[?1006l');
+});

@@ -40,7 +40,7 @@ const forms: Readonly<Record<string, RegExp>> = {
   // There is no value if nothing was written lately.
   SYNC99: /^(?:[\d.]+m?s|-)$/,
   'ELECTION TIMER': /^[\d.]+s of [\d.]+s$/,
-  HEALTH: /^(?:[\d.]+m?s|none)$/,
+  HEALTH: /^(?:[\d.]+m?s|>1s|failed)$/,
   CPU: /^\d+%$/,
   RSS: /^[\d.]+M$/,
   UP: /^[\dhms]+$/,

@@ -127,7 +127,7 @@ async function expectTrueAbility(run: Run): Promise<void> {
       () => true,
       () => false,
     );
-    return before === statement() && (works ? /writes work$/ : /writes (?:time out|fail)$/).test(before);
+    return before === statement() && (works ? /writes work(?: at .+)?$/ : /writes (?:time out|fail)$/).test(before);
   };
   const active = () => run.observation().faults.map(({ command }) => command);
   await until(agrees, { what: () => `a put agrees with "${statement()}" under ${active().join('; ')}`, everyMs: 50 });

@@ -40,6 +40,13 @@ describe('the tour', () => {
     expect(turnPage(question, 'tour-next', now)).toMatchObject({ lesson: 1, page: 'task' });
   });
 
+  it('knows after the heal who was cut off, and keeps a right answer', () => {
+    const lesson = lessons.findIndex(({ name }) => name === 'minority');
+    const question = { ...turned([], whole), lesson, page: 'question', outcome: { old: 'etcd2' } } as const;
+    const answered = turnPage(question, 'tour-b', whole) ?? question;
+    expect(turnPage(answered, 'tour-c', whole)?.answer).toEqual({ text: 'etcd2', isRight: true });
+  });
+
   it('can be gone through without doing anything, to its end and back', () => {
     const forth = lessons.map(() => 'tour-next' as const);
     const back = lessons.map(() => 'tour-previous' as const);

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { FaultFacts, MemberFacts, Observation } from '../../../src/supervisor/observe/model.ts';
 import { abilityOf } from '../../../src/ui/view-model/ability.ts';
 import { headerLine } from '../../../src/ui/view-model/chrome.ts';
+import { reachOf } from '../../../src/ui/view-model/roles.ts';
 import { cutLinks } from '../../support/fault-links.ts';
 import { calm, facts, leaderCutOff, leaderKilled, links, member, nothingRuns } from '../observations.ts';
 
@@ -77,7 +78,29 @@ it('says that writes may fail while a quorum has no leader', () => {
     'No leader, 3 of 3 connected: writes may fail',
   );
   // The leader is heard, but hears nobody.
-  expect(output(withCut('etcd2>etcd1', 'etcd3>etcd1'))).toBe('No leader, 2 of 3 connected: writes may fail');
+  expect(output(withCut('etcd2>etcd1', 'etcd3>etcd1'))).toBe('Leader cut off, 2 of 3 connected: writes may fail');
+});
+
+it('does not say "No leader" beside the star of a leader that has missed an election', () => {
+  const later = (index: number) => facts(index, { member: member(index, { leader: '0', term: 99 }) });
+  expect(output({ ...calm, processes: [leader, later(1), later(2)] })).toMatch(/^Leader of an old term, /);
+});
+
+it('tells the two groups of a partition apart', () => {
+  const names = ['etcd1', 'etcd2', 'etcd3', 'etcd4', 'etcd5'];
+  const processes = names.map((name, at) => ({
+    ...facts(1),
+    name,
+    member: member(1, { memberId: name, role: at === 0 ? 'leader' : 'follower' }),
+  }));
+  const [link] = calm.links;
+  const pairs = names.flatMap((from) =>
+    names.flatMap((to) => (link === undefined || from === to ? [] : { ...link, from, to })),
+  );
+  const cut = pairs.flatMap(({ from, to }) => (from < 'etcd4' === to < 'etcd4' ? [] : `${from}>${to}`));
+  const split = { ...calm, processes, links: pairs, faults: [{ ...fault, links: cutLinks(...cut) }] };
+  expect(output(split)).toBe('3 of 5 connected: writes work at etcd1, etcd2, etcd3');
+  expect(names.map((name) => reachOf(name, split))).toEqual(['partly', 'partly', 'partly', 'minority', 'minority']);
 });
 
 it('does not count learners', () => {

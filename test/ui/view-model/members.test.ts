@@ -71,15 +71,18 @@ describe('the table of members', () => {
     }
   });
 
-  it('calls the health none only after a check has failed', () => {
+  it('tells a failed health check from one that has timed out', () => {
     const health = (clientError: string | null) => {
       const processes = [facts(1, { member: member(1, { healthMs: null, clientError }) })];
       const { header, rows } = membersView({ ...calm, processes }, null, 200, 9);
       const end = text(header).indexOf('HEALTH') + 'HEALTH'.length;
-      return text(rows[0] ?? []).slice(end - 4, end);
+      return text(rows[0] ?? [])
+        .slice(end - 6, end)
+        .trim();
     };
-    expect(health('connection refused')).toBe('none');
-    expect(health(null)).toBe('   -');
+    expect(health('connection refused')).toBe('failed');
+    expect(health('no answer within 1 s')).toBe('>1s');
+    expect(health(null)).toBe('-');
   });
 
   it('keeps its columns where they are as time goes by and figures grow', () => {

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { formerAfter } from '../../../src/supervisor/observe/former-members.ts';
 import { namesIn } from '../../../src/supervisor/observe/process-names.ts';
-import { eventSpans } from '../../../src/ui/view-model/event-lines.ts';
+import { eventLines, eventSpans } from '../../../src/ui/view-model/event-lines.ts';
 import { lanesOf } from '../../../src/ui/view-model/lanes.ts';
 import { layoutOf } from '../../../src/ui/view-model/layout.ts';
 import type { Line } from '../../../src/ui/view-model/line.ts';
 import { defaultZoom, timelineView, windowOf, zoomLevels } from '../../../src/ui/view-model/timeline.ts';
+import { costText } from '../../../src/ui/view-model/writes.ts';
 import { calm, healed, leaderCutOff, leaderKilled, startMs } from '../observations.ts';
 
 const live = { zoom: defaultZoom, endMs: null };
@@ -175,4 +176,42 @@ it('tells each kind of event as a sentence', () => {
     '★ etcd3 leads in term 4, 1.2s after etcd2',
     '+ f2 healed: partition --isolate etcd2',
   ]);
+});
+
+describe('the timeline agrees with the rest of the screen', () => {
+  const injected = healed.events.find((event) => event.type === 'fault-injected') ?? expect.unreachable();
+  const faultOf = (type: string) => ({
+    ...injected,
+    fault: { ...injected.fault, type, targets: ['etcd1'], links: [] },
+  });
+  const lines = (observation: typeof calm, width = 80) =>
+    eventLines(observation, Number.POSITIVE_INFINITY, { count: 9, width }, 0).map(text).join('\n');
+
+  it('a narrow tally says that its names are not the voters', () => {
+    expect(lines(leaderKilled, 60)).toMatch(/2 of 3 votes; no answer from etcd1$/m);
+  });
+
+  it('a handover is neither shaded nor healed', () => {
+    const end = {
+      type: 'fault-healed',
+      id: injected.fault.id,
+      command: 'move-leader',
+      atMs: injected.atMs + 50,
+    } as const;
+    const events = [faultOf('move-leader'), end];
+    expect(lanesOf(events, (name) => name).get('etcd1')?.faulted ?? []).toEqual([]);
+    expect(lines({ ...calm, events })).toMatch(/^\S+ → [^\n]+$/);
+  });
+
+  it('a paused leader has not stepped down', () => {
+    const lost = { type: 'leader-lost', cluster: 'c', from: 'etcd1', term: 2, atMs: injected.atMs } as const;
+    expect(lines({ ...calm, events: [faultOf('pause'), lost] })).toContain('etcd1 is paused as leader (term 2)');
+    expect(lines({ ...calm, events: [faultOf('partition'), lost] })).toContain('etcd1 leads no more');
+  });
+
+  it('a change does not cost the writes that hang since the previous one', () => {
+    const change = healed.events.findLast((event) => event.type === 'leader-changed') ?? expect.unreachable();
+    const writes = [4_000, 500].map((beforeMs) => ({ atMs: change.atMs - beforeMs, tookMs: 5_000, isFailed: true }));
+    expect(costText(writes, { ...change, downtimeMs: 1_000 }, change.atMs + 9_000)).toBe('1 failed write');
+  });
 });
