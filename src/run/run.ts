@@ -632,7 +632,7 @@ export class Run {
   }
 
   #started(spec: ProcessSpec, pid: number): void {
-    this.#resources.relay?.started(spec.name, pid);
+    this.#resources.relay?.started(spec.name, pid, spec.endpoint !== null);
     this.observer.started(spec, pid);
   }
 

@@ -161,8 +161,8 @@ export class Replay {
         links.set(`${from} ${to}`, { from, to, up, rttMs, faults: [] });
       }
       if (record.type === 'call') {
-        const { caller, server, connections, readOnly } = record;
-        calls.set(`${caller} ${server}`, { caller, server, connections, ...(readOnly && { readOnly }) });
+        const { caller, server, connections, readOnly, holds } = record;
+        calls.set(`${caller} ${server}`, { caller, server, connections, ...(readOnly && { readOnly }), ...(holds && { holds }) });
       }
       if (record.type === 'cluster') {
         const { name, leader, rivals } = record;

@@ -111,6 +111,7 @@ export class ActiveFaults {
       links: links.map(
         ({ mode, jitterMs, isRelayed, refuses, bytesPerSecond, cutAfterBytes, isStale, ...link }) => link,
       ),
+      ...(plan.holders && { holders: plan.holders }),
       ...(kind.isSuspending && { isSuspending: true }),
       ...(kind.staysInEffect && { staysInEffect: true }),
       ...(flapMs !== undefined && { isFlapping: true }),

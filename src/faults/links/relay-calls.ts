@@ -63,7 +63,7 @@ export class RelayCalls {
     valueOrThrow(await this.#proxy.ask('beginSteps'));
   }
 
-  /** Reads all later connections to these members for `etcdUses`. Rejects if the relay has failed. */
+  /** Also reads the later connections to these members, for `etcdUses` and `holds`. Rejects if the relay has failed. */
   async followEtcdClients(members: readonly string[]): Promise<void> {
     valueOrThrow(await this.#proxy.ask('followEtcdClients', members));
   }

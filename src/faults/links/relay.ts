@@ -158,7 +158,8 @@ export class Relay {
   }
 
   /** Call this when a process has started, under the tap or not. */
-  started(name: string, pid: number): void {
+  started(name: string, pid: number, isEtcd: boolean): void {
+    if (isEtcd) void this.#proxy.ask('followEtcdClients', [name]);
     this.#proxy.pids.set(name, pid);
     void this.#proxy.ask('setRunning', name, true);
   }
@@ -231,7 +232,7 @@ export class Relay {
     processes: readonly LiveParticipant[],
     tapped: readonly string[],
   ): Promise<readonly LiveParticipant[]> {
-    const open = await this.#proxy.ask('openCalls');
+    const [open, calls] = await Promise.all([this.#proxy.ask('openCalls'), this.freshCalls()]);
     const clients = othersThan(namesOf(processes), [...this.ownServers.keys()]).map(
       (name): LiveParticipant => ({ name, entry: name, addresses: [], state: 'running', paused: false }),
     );
@@ -240,16 +241,19 @@ export class Relay {
         ? open.value.flatMap(({ caller, server }) => (caller === participant.name ? [server] : []))
         : [];
       const called = namesOf(processes).filter((server) => this.#hasCalled(participant.name, server));
+      const holders = calls.flatMap(({ caller, server, holds }) =>
+        caller === participant.name && holds !== undefined ? { caller, server, holds } : [],
+      );
       if (tapped.includes(participant.name))
         return {
           ...participant,
-          relay: { servers: othersThan([participant.name], namesOf(processes)), used, called, isTapped: true },
+          relay: { servers: othersThan([participant.name], namesOf(processes)), used, called, holders, isTapped: true },
         };
       // A service with only a unix socket has no port in the relay. A fault on the service says so.
       const services = participant.process && !participant.etcd ? namesOf(this.#services) : [];
       return {
         ...participant,
-        relay: { servers: [...(this.ownServers.get(participant.name) ?? []), ...services], used, called },
+        relay: { servers: [...(this.ownServers.get(participant.name) ?? []), ...services], used, called, holders },
       };
     });
   }

@@ -1,7 +1,7 @@
 /** The definition of a fault kind: syntax, planning and execution. Only functions that take tools are impure. */
 import type { Fields } from '../../base/json-check.ts';
 import { ok, type Result } from '../../base/result.ts';
-import type { Aftermath } from '../../supervisor/observe/model.ts';
+import type { Aftermath, Holder } from '../../supervisor/observe/model.ts';
 import type { LinkRule } from './link-backend.ts';
 import type { ProcessHandle } from './processes.ts';
 import type { Requirement, Requires } from './requirements.ts';
@@ -112,6 +112,8 @@ export interface Plan<C extends Command = Command> {
   /** The process that the fault is about. Absent if it is about several. */
   readonly process?: string;
   readonly links?: readonly LinkRule[];
+  /** The clients that have something on a member which the fault hits, or from which it separates them. */
+  readonly holders?: readonly Holder[];
   /** Why the fault may have hit an unintended process. The fault's text includes this warning. */
   readonly doubt?: string;
   /** The fault hits a member that runs elsewhere, so the user's commands carry out the fault. */

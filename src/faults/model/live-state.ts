@@ -1,4 +1,5 @@
 /** The state of a participant at the moment when a fault is planned. Pure. */
+import type { Holder } from '../../supervisor/observe/model.ts';
 import type { Participant } from '../../supervisor/participant.ts';
 
 export interface LiveState {
@@ -21,6 +22,8 @@ export interface RelayState {
   readonly used: readonly string[];
   /** The servers that it has ever connected to. */
   readonly called?: readonly string[];
+  /** What it has on each etcd member. Absent before the run, when that is unknown. */
+  readonly holders?: readonly Holder[];
   /** It runs under the tap, so all its connections to other participants pass the relay. */
   readonly isTapped?: true;
 }

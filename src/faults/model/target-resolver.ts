@@ -14,6 +14,7 @@ import {
   isVoter,
 } from '../../supervisor/participant.ts';
 import { isAwake, type LiveParticipant } from './live-state.ts';
+import { type Use, usedMember, useIn } from './used-member.ts';
 
 /** The name of a process, or one of the `roleTargets`, or `leader:CLUSTER`, `follower:CLUSTER` or `used-by:NAME`. */
 export type Target = string;
@@ -51,11 +52,6 @@ export function groupIn(target: Target): GroupTarget | null {
   return share === undefined ? null : { share, cluster };
 }
 
-/** Returns NAME if the target is `used-by:NAME`, which stands for the member that this process uses. Otherwise null. */
-export function userIn(target: Target): string | null {
-  return /^used-by:(.+)$/.exec(target)?.[1] ?? null;
-}
-
 export const needsRelay = 'start the run with --links, or startCluster({ links: true })';
 
 export class TargetResolver {
@@ -76,8 +72,8 @@ export class TargetResolver {
     if (named !== undefined) return ok(named);
     const role = roleIn(target);
     if (role !== null) return this.#byRole(role);
-    const user = userIn(target);
-    if (user !== null) return this.#usedBy(user);
+    const use = useIn(target);
+    if (use !== null) return this.#usedBy(use);
     if (this.groupOf(target) !== null) return err(`${target} stands for several processes: name one`);
     const [member, other] = this.#targets.filter(({ etcd }) => etcd?.name === target);
     if (member !== undefined)
@@ -288,30 +284,18 @@ export class TargetResolver {
     );
   }
 
-  /**
-   * Returns a warning if the target is `used-by:NAME`, and that process uses several members. Otherwise returns null.
-   */
+  /** Returns a warning if the target is `used-by:NAME`, and several members fit it. Otherwise returns null. */
   doubtAbout(target: Target): string | null {
-    const user = this.everybody.find(({ name }) => name === userIn(target));
-    const names = user === undefined ? [] : this.#membersUsedBy(user).map(({ name }) => name);
-    if (names.length < 2) return null;
-    return `${user?.name} uses several members (${names.join(', ')}), and ${target} is only the busiest: name each member in a fault of its own`;
+    const use = useIn(target);
+    const used = use === null ? null : usedMember(use, this.everybody);
+    return used?.ok ? used.value.doubt : null;
   }
 
-  #membersUsedBy({ relay }: LiveParticipant): readonly LiveParticipant[] {
-    return relay?.used.flatMap((server) => this.members().filter(({ name }) => name === server)) ?? [];
-  }
-
-  #usedBy(name: string): Result<LiveParticipant, string> {
-    const user = this.everybody.find((participant) => participant.name === name);
-    if (user === undefined) return err(`used-by:${name}: there is no process ${name}`);
-    if (user.relay === undefined) return err(`used-by:${name} needs the relay: ${needsRelay}`);
-    // A process with short connections may be between two of them.
-    const called = this.members().filter((member) => user.relay?.called?.includes(member.name));
-    const [member] = [...this.#membersUsedBy(user), ...(called.length === 1 ? called : [])];
-    return member === undefined
-      ? err(`${name} has no open connection to a member at the addresses in its CLUSTERCTL_ENDPOINTS`)
-      : ok(member);
+  #usedBy(use: Use): Result<LiveParticipant, string> {
+    if (this.everybody.some(({ name, relay }) => name === use.user && relay === undefined))
+      return err(`${use.target} needs the relay: ${needsRelay}`);
+    const used = usedMember(use, this.everybody);
+    return used.ok ? ok(used.value.member) : used;
   }
 
   #byRole({ role, cluster: name }: RoleTarget): Result<LiveParticipant, string> {

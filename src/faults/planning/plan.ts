@@ -9,6 +9,7 @@ import { routed } from '../model/link-resolver.ts';
 import type { LiveParticipant } from '../model/live-state.ts';
 import { refusalOf, requirementsOf } from '../model/requirements.ts';
 import { groupIn, needsRelay, roleIn, type Target, TargetResolver } from '../model/target-resolver.ts';
+import { holdersHitBy } from '../model/used-member.ts';
 import { formatMs } from '../model/words.ts';
 import { type FaultCommand, type Injection, isInjection, kindOf, verbOf } from '../table.ts';
 
@@ -33,9 +34,11 @@ export function planFault(
   const refusal = unmetRequirement({ ...plan.value, ...(links && { links }) }, participants);
   if (refusal !== null) return err(refusal);
   const doubts = [...new Set(targetsOf(command))].flatMap((target) => resolver.doubtAbout(target) ?? []);
+  const holders = holdersHitBy(plan.value.targets, links ?? [], participants);
   return ok({
     ...plan.value,
     ...(links && { links }),
+    ...(holders.length > 0 && { holders }),
     command: { ...command, ...plan.value.command },
     text: [withTimes(plan.value.text, command), ...doubts].join('; '),
     ...(doubts.length > 0 && { doubt: doubts.join('; ') }),

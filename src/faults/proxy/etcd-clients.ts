@@ -1,22 +1,30 @@
 /** Follows how each caller in the relay uses etcd. */
+import type { EtcdHolding } from '../../supervisor/observe/model.ts';
 import type { EtcdUse } from '../model/etcd-use.ts';
 import { EtcdClientState } from '../protocols/http/etcd-client-state.ts';
 import { EtcdUseReader } from '../protocols/http/etcd-use-reader.ts';
 
 export class EtcdClients {
-  readonly #members: readonly string[];
+  readonly members = new Set<string>();
   readonly #clients = new Map<string, EtcdClientState>();
-
-  constructor(members: readonly string[]) {
-    this.#members = members;
-  }
 
   /** Returns undefined unless the connection is from a client to a member. */
   readerFor(caller: string, server: string): EtcdUseReader | undefined {
-    if (!this.#members.includes(server) || this.#members.includes(caller)) return undefined;
+    if (!this.members.has(server) || this.members.has(caller)) return undefined;
     const client = this.#clients.get(caller) ?? new EtcdClientState(() => performance.now());
     this.#clients.set(caller, client);
-    return new EtcdUseReader(client);
+    return new EtcdUseReader(client, server);
+  }
+
+  /** Call this when a client or a member has exited. */
+  exited(name: string): void {
+    for (const [caller, client] of this.#clients) client.detachLeases(caller === name ? null : name);
+  }
+
+  /** `readers` are those of the working connections from the caller to the member. */
+  holdingsOf(caller: string, member: string, readers: readonly EtcdUseReader[]): readonly EtcdHolding[] {
+    const watches = readers.flatMap((reader) => reader.watches);
+    return this.#clients.get(caller)?.holdingsOn(member, watches) ?? [];
   }
 
   /** `readersOf` returns the readers of a caller's working connections. */

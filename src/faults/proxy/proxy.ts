@@ -10,7 +10,7 @@ import { pollUntil } from '../../base/poll-until.ts';
 import type { Random } from '../../base/ports.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { tcpSockets } from '../../base/system/proc-net.ts';
-import type { CallFacts } from '../../supervisor/observe/model.ts';
+import type { CallFacts, EtcdHolding } from '../../supervisor/observe/model.ts';
 import type { Participant } from '../../supervisor/participant.ts';
 import { type CallHooks, CallInterceptor } from '../calls/interceptor.ts';
 import type { WriteRecording } from '../calls/recording.ts';
@@ -18,6 +18,7 @@ import type { EtcdUse } from '../model/etcd-use.ts';
 import type { Direction, Link, LinkObservation, LinkRule } from '../model/link-backend.ts';
 import { directions } from '../model/link-backend.ts';
 import { whyUnsupported } from '../model/read-only-calls.ts';
+import type { EtcdUseReader } from '../protocols/http/etcd-use-reader.ts';
 import type { Opening } from '../protocols/opening.ts';
 import { Connection, type FarEnd } from './connection.ts';
 import type { EtcdClients } from './etcd-clients.ts';
@@ -57,6 +58,8 @@ interface Route extends Call {
   readonly survey: LinkSurvey;
   /** The last `stale-primary`, which stays here after its heal. Null if there has been none. */
   stalePrimary: StalePrimary | null;
+  /** As of the last `updateHoldings`. */
+  holds: readonly EtcdHolding[];
 }
 
 /** What the relay needs to drop packets. */
@@ -303,6 +306,7 @@ export class LinkProxy {
 
   /** Returns the facts of all calls through the relay. */
   calls(): readonly CallFacts[] {
+    this.updateHoldings();
     return [...this.#routes.values()].filter(({ isOnFabric }) => !isOnFabric).map(factsOf);
   }
 
@@ -317,10 +321,19 @@ export class LinkProxy {
 
   etcdUses(): readonly EtcdUse[] {
     const readersOf = (name: string) =>
-      [...this.#routes.values()]
-        .flatMap(({ caller, connections }) => (caller === name ? [...connections] : []))
-        .flatMap(({ isAbandoned, etcdReader }) => (isAbandoned ? [] : (etcdReader ?? [])));
+      [...this.#routes.values()].flatMap((route) => (route.caller === name ? etcdReadersOf(route) : []));
     return this.etcdClients?.uses(readersOf) ?? [];
+  }
+
+  /** Reports the calls whose `holds` have changed. A lease expires without a message, so call this periodically. */
+  updateHoldings(): void {
+    for (const route of this.#routes.values()) {
+      if (route.isOnFabric || this.etcdClients?.members.has(route.server) !== true) continue;
+      const holds = this.etcdClients.holdingsOf(route.caller, route.server, etcdReadersOf(route));
+      if (holds.join() === route.holds.join()) continue;
+      route.holds = holds;
+      this.#report(route);
+    }
   }
 
   /** Resets all connections. */
@@ -396,7 +409,7 @@ export class LinkProxy {
     const counters = { up: counterOf(caller, server), down: counterOf(server, caller) };
     const survey = new LinkSurvey(() => this.#report(route));
     const rules = this.rulesOf(call);
-    const route: Route = { ...call, connections: new Set(), rules, counters, survey, stalePrimary: null };
+    const route: Route = { ...call, connections: new Set(), rules, counters, survey, stalePrimary: null, holds: [] };
     this.#routes.set(keyOf(caller, server), route);
     if (isStale(rules)) this.#failOver(route);
     this.#report(route);
@@ -408,9 +421,13 @@ export class LinkProxy {
   }
 }
 
-function factsOf({ caller, server, connections, survey, stalePrimary }: Route): CallFacts {
-  const facts = { caller, server, connections: connections.size, ...survey.facts };
+function factsOf({ caller, server, connections, survey, stalePrimary, holds }: Route): CallFacts {
+  const facts = { caller, server, connections: connections.size, ...survey.facts, ...(holds.length > 0 && { holds }) };
   return stalePrimary === null ? facts : { ...facts, readOnly: stalePrimary.facts };
+}
+
+function etcdReadersOf({ connections }: Route): readonly EtcdUseReader[] {
+  return [...connections].flatMap(({ isAbandoned, etcdReader }) => (isAbandoned ? [] : (etcdReader ?? [])));
 }
 
 /** Whether the relay carries a connection on this route that both sides still have. */

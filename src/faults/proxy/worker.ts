@@ -28,6 +28,7 @@ const judgeCall: CallJudge = async (caller, target) => {
 
 /** A message for each connection would keep waking the supervisor, which only needs periodic updates. */
 const callUpdateMs = 20;
+const holdingsUpdateMs = 250;
 /** The calls that were sent just now, each with its newest facts. */
 const recentCalls = new Map<string, CallFacts>();
 
@@ -106,7 +107,9 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     trace: () => ledger.trace(),
     async followEtcdClients(members) {
       const { EtcdClients } = await import('./etcd-clients.ts');
-      proxy.etcdClients = new EtcdClients(members);
+      if (proxy.etcdClients === null) setInterval(() => proxy.updateHoldings(), holdingsUpdateMs).unref();
+      proxy.etcdClients ??= new EtcdClients();
+      for (const member of members) proxy.etcdClients.members.add(member);
     },
     etcdUses: () => proxy.etcdUses(),
     openCalls: () => proxy.openCalls(),
@@ -116,7 +119,10 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     },
     addMembers: async (members) => ({ port: await socks.addMembers(members), password }),
     portFor: (call, address) => ports.portFor(call, address),
-    setRunning: (name, isRunning) => ports.setRunning(name, isRunning),
+    setRunning(name, isRunning) {
+      if (!isRunning) proxy.etcdClients?.exited(name);
+      return ports.setRunning(name, isRunning);
+    },
     setServices(services) {
       proxy.services = services;
       tap.forgetVerdicts();

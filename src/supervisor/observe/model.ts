@@ -231,6 +231,20 @@ export interface CallFacts {
   readonly findsPrimary?: true;
   /** What has come of the last `stale-primary` on the link, also after its heal. */
   readonly readOnly?: ReadOnlyFacts | undefined;
+  /** What the caller has on this etcd member now, in the order of `etcdHoldings`. Absent if nothing. TLS hides it. */
+  readonly holds?: readonly EtcdHolding[] | undefined;
+}
+
+/**
+ * What ties a client to one etcd member. A lease is on the member that has last renewed it. `lock` stands for a lease
+ * with which the client holds or awaits a lock, or campaigns in an election.
+ */
+export const etcdHoldings = ['lock', 'lease', 'watch'] as const;
+export type EtcdHolding = (typeof etcdHoldings)[number];
+
+/** A client that had something on a member when a fault hit the member, or their link. */
+export interface Holder extends Pick<CallFacts, 'caller' | 'server'> {
+  readonly holds: readonly EtcdHolding[];
 }
 
 /** `encrypted` is TLS from the first byte on. */
@@ -330,6 +344,8 @@ export interface FaultFacts {
   readonly share?: 'all' | 'majority' | 'minority' | undefined;
   /** The directions of links that the fault touches. */
   readonly links: readonly FaultLink[];
+  /** Absent if there were none, or if the run has no relay. */
+  readonly holders?: readonly Holder[];
   /** Present if the fault suspends and resumes its targets all the time. The targets are not shown as paused. */
   readonly isSuspending?: true;
   /** Present if the connections that the fault has hit stay under its effect after its end. */

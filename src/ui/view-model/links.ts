@@ -87,10 +87,11 @@ function matrixLines(members: Observation['processes'], observation: Observation
   return [head, ...rows];
 }
 
-/** Returns a line for each caller, with its servers, their open connections, and the faults between them. */
+/** Returns a line for each caller, with its servers, their open connections, what it holds there, and their faults. */
 function callerLines({ calls = [], faults }: Observation, room: number): Line[] {
-  const serverSpans = ({ caller, server, connections, readOnly }: CallFacts): Span[] => [
+  const serverSpans = ({ caller, server, connections, readOnly, holds }: CallFacts): Span[] => [
     span(`  ${printable(server)} ×${connections}`, connections > 0 ? 'good' : 'dim'),
+    ...(holds === undefined ? [] : [span(` (${holds.join(', ')})`)]),
     // These connections outlast their fault.
     ...(readOnly === undefined || readOnly.open === 0 ? [] : [span(` (${readOnly.open} read-only)`, 'fault')]),
     ...faults

@@ -2,12 +2,14 @@ import { expect, it } from 'vitest';
 import { EtcdClientState } from '../../../src/faults/protocols/http/etcd-client-state.ts';
 import { EtcdUseReader } from '../../../src/faults/protocols/http/etcd-use-reader.ts';
 
-function newConnection(time = { ms: 0 }, client = new EtcdClientState(() => time.ms)) {
-  const reader = new EtcdUseReader(client);
+function newConnection(time = { ms: 0 }, client = new EtcdClientState(() => time.ms), member = 'etcd1') {
+  const reader = new EtcdUseReader(client, member);
   return {
+    client,
+    holds: () => client.holdingsOn(member, reader.watches),
     time,
     reader,
-    another: () => newConnection(time, client),
+    another: (to = member) => newConnection(time, client, to),
     use: () => client.use('web', reader.watches),
     request(path: string, body: object) {
       const text = JSON.stringify(body);
@@ -75,4 +77,57 @@ it('says that it cannot read TLS', () => {
   const { reader, use } = newConnection();
   reader.read('up', Buffer.from([0x16, 3, 1]));
   expect(use().unreadable).toBe('TLS');
+});
+
+function renew({ another }: ReturnType<typeof newConnection>, member: string, id = '26') {
+  const connection = another(member);
+  connection.request('lease/keepalive', { ID: id });
+  connection.respond({ ID: id, TTL: '5' });
+  return connection;
+}
+
+it('has a watch on its member, and a lease on the member that has last renewed it', () => {
+  const first = newConnection();
+  first.request('watch', { create_request: { key: btoa('c') } });
+  first.respond({ created: true });
+  const granting = first.another('etcd2');
+  granting.request('lease/grant', { TTL: '5' });
+  granting.respond({ ID: '26', TTL: '5' });
+  expect([first.holds(), granting.holds()]).toEqual([['watch'], []]);
+
+  renew(first, 'etcd1');
+  expect([first.holds(), granting.holds()]).toEqual([['lease', 'watch'], []]);
+  renew(first, 'etcd2');
+  expect([first.holds(), granting.holds()]).toEqual([['watch'], ['lease']]);
+  first.time.ms = 5_000;
+  expect(granting.holds()).toEqual([]);
+});
+
+it.each([
+  ['etcd2', ['lease']],
+  ['etcd1', []],
+  [null, []],
+])('after the exit of %s, a lease on etcd1 is %j', (member, holds) => {
+  const connection = renew(newConnection(), 'etcd1');
+  connection.client.detachLeases(member);
+  expect(connection.holds()).toEqual(holds);
+});
+
+const lockKey = btoa('job/1a');
+it.each([
+  [
+    'kv/txn',
+    { compare: [{ target: 'CREATE' }], success: [{ request_put: { key: lockKey, lease: '26' } }] },
+    'kv/deleterange',
+    { key: lockKey },
+  ],
+  ['lock/lock', { name: btoa('job'), lease: '26' }, 'lock/unlock', { key: lockKey }],
+  ['election/campaign', { name: btoa('job'), lease: '26' }, 'election/resign', { leader: { key: lockKey } }],
+])('a lease is a lock from %s on, whichever member gets that request', (take, taking, release, releasing) => {
+  const renewing = renew(newConnection(), 'etcd1');
+  const other = () => renewing.another('etcd2');
+  other().request(take, taking);
+  expect([renewing.holds(), other().holds()]).toEqual([['lock'], []]);
+  other().request(release, releasing);
+  expect(renewing.holds()).toEqual(['lease']);
 });

@@ -49,6 +49,15 @@ it('shows who calls whom through the relay, also without members, and says how m
   ]);
 });
 
+it('shows on which member a client has its watch and its lock', () => {
+  const calls = [
+    { caller: 'web', server: 'etcd1', connections: 1 },
+    { caller: 'web', server: 'etcd2', connections: 1, holds: ['lock', 'watch'] as const },
+  ];
+  const { lines } = linksView({ ...calm, calls }, { width: 80, height: 5 });
+  expect(lines[4]?.map((one) => one.text).join('')).toBe('web →  etcd1 ×1  etcd2 ×1 (lock, watch)');
+});
+
 it.each<[string, Partial<FaultFacts>, Partial<FaultLink>, string, string]>([
   ['a cut', {}, {}, 'etcd1 · ≠ cut by f1 ● 0.6ms', 'etcd2 ● · ● 1.6ms'],
   ['a cut of votes', {}, { messages: ['MsgVote'] }, 'etcd1 · ● 0.5ms ≠f1 ● 0.6ms', 'etcd2 ● 1.4ms · ● 1.6ms'],

@@ -1,4 +1,5 @@
 /** The watches and leases of one process, over all its connections to etcd. Pure. */
+import { type EtcdHolding, etcdHoldings } from '../../../supervisor/observe/model.ts';
 import { type EtcdFeature, type EtcdUse, lastingMs, type ReadMethod, scratchKeys } from '../../model/etcd-use.ts';
 import { remember } from '../remember.ts';
 
@@ -18,6 +19,8 @@ interface Lease {
   readonly sinceMs: number;
   readonly expiryMs: number;
   readonly isRenewed: boolean;
+  /** The member that has granted or last renewed it. Null if that member or the process has exited since. */
+  member: string | null;
 }
 
 /** A process may compute a different TTL for each lease. */
@@ -36,6 +39,8 @@ export class EtcdClientState {
   #unreadEventMs = Number.NEGATIVE_INFINITY;
   #readAfterEvent: ReadMethod | undefined;
   readonly #leases = new Map<bigint, Lease>();
+  /** The lease of each key that stands for a lock, by the key in Latin-1. */
+  readonly #locks = new Map<string, bigint>();
   readonly #ttls = { grant: new Set<number>(), renewal: new Set<number>() };
   readonly #coveredKeys = new Set<string>();
   readonly #released = { watches: 0, leases: 0 };
@@ -64,19 +69,43 @@ export class EtcdClientState {
   }
 
   /** `ttl` is in seconds. etcd responds with 0 to the renewal of a lease that has expired. */
-  extendLease({ id, ttl }: { readonly id: bigint; readonly ttl: number }, by: 'grant' | 'renewal'): void {
+  extendLease({ id, ttl }: { readonly id: bigint; readonly ttl: number }, by: 'grant' | 'renewal', member: string): void {
     const { sinceMs = this.now() } = this.#leases.get(id) ?? {};
     this.#leases.delete(id);
     if (ttl <= 0) return;
     if (by === 'renewal') this.features.add(by);
     if (this.#ttls[by].size < ttlsMax) this.#ttls[by].add(ttl);
-    remember(this.#leases, id, { sinceMs, expiryMs: this.now() + 1_000 * ttl, isRenewed: by === 'renewal' });
+    remember(this.#leases, id, { sinceMs, expiryMs: this.now() + 1_000 * ttl, isRenewed: by === 'renewal', member });
   }
 
   revokeLease(id: bigint): void {
     const lease = this.#leases.get(id);
     if (lease?.isRenewed && this.#isLasting(lease) && lease.expiryMs > this.now()) this.#released.leases++;
     this.#leases.delete(id);
+  }
+
+  /** Call this when a member has exited, or with null when the process has. The leases live on until they expire. */
+  detachLeases(member: string | null): void {
+    for (const lease of this.#leases.values()) if (member === null || lease.member === member) lease.member = null;
+  }
+
+  addLock(key: Uint8Array, leaseId: bigint): void {
+    remember(this.#locks, Buffer.from(key).toString('latin1'), leaseId);
+  }
+
+  /** Call this for every key that the process deletes. */
+  removeLock(key: Uint8Array): void {
+    if (this.#locks.size > 0) this.#locks.delete(Buffer.from(key).toString('latin1'));
+  }
+
+  /** `watches` are those on its working connections to the member. A lease that is never renewed needs no member. */
+  holdingsOn(member: string, watches: readonly OpenWatch[]): readonly EtcdHolding[] {
+    const lockLeases = new Set(this.#locks.values());
+    const held = new Set<EtcdHolding>(watches.length > 0 ? ['watch'] : []);
+    for (const [id, lease] of this.#leases)
+      if (lease.member === member && lease.isRenewed && lease.expiryMs > this.now())
+        held.add(lockLeases.has(id) ? 'lock' : 'lease');
+    return etcdHoldings.filter((holding) => held.has(holding));
   }
 
   /** Call this when the process itself ends a watch. Without a recent event, it has probably given up. */

@@ -2,11 +2,13 @@
 import * as kv from '../../../etcd/proto/etcdserverpb-kv-tables.ts';
 import * as lease from '../../../etcd/proto/etcdserverpb-lease.ts';
 import { watchRequest, watchResponse } from '../../../etcd/proto/etcdserverpb-watch.ts';
+import { campaignRequest, resignRequest } from '../../../etcd/proto/v3electionpb.ts';
+import { lockRequest, unlockRequest } from '../../../etcd/proto/v3lockpb.ts';
 import type { EtcdFeature } from '../../model/etcd-use.ts';
 import type { Direction } from '../../model/link-backend.ts';
 import { remember } from '../remember.ts';
 import { type CallLog, enqueue, type WriteReader } from '../write-reader.ts';
-import type { EtcdClientState, OpenWatch } from './etcd-client-state.ts';
+import type { EtcdClientState, KeyRange, OpenWatch } from './etcd-client-state.ts';
 import { grpcStream, jsonStream, type StreamDecoder } from './etcd-streams.ts';
 import type { Exchange, Headers } from './exchange.ts';
 import { isHttp1 } from './http1-messages.ts';
@@ -28,13 +30,15 @@ const noLog: CallLog = { add() {}, retract() {}, awaitOutcome: () => () => {} };
 
 export class EtcdUseReader {
   readonly #client: EtcdClientState;
+  readonly #member: string;
   /** The watches of each open stream, by id. */
   readonly #streams = new Set<ReadonlyMap<bigint, OpenWatch>>();
   /** Undefined before the first byte, and null if the connection is unreadable. */
   #reader: WriteReader | null | undefined;
 
-  constructor(client: EtcdClientState) {
+  constructor(client: EtcdClientState, member: string) {
     this.#client = client;
+    this.#member = member;
   }
 
   get watches(): readonly OpenWatch[] {
@@ -94,7 +98,7 @@ export class EtcdUseReader {
   }
 
   #exchangeOf(method: string, decode: StreamDecoder): Partial<Exchange> {
-    const client = this.#client;
+    const [client, member] = [this.#client, this.#member];
     switch (method) {
       case 'watch':
         return this.#watchExchange(decode);
@@ -102,27 +106,43 @@ export class EtcdUseReader {
         client.addRead('Range');
         return { requestData: decode(kv.rangeRequest, (range) => client.addRange(range)) };
       case 'deleterange':
-        return { requestData: decode(kv.deleteRangeRequest, (range) => client.addRange(range)) };
+        return { requestData: decode(kv.deleteRangeRequest, (range) => this.#readDelete(range)) };
       case 'txn':
         return { requestData: decode(kv.txnRequest, (txn) => this.#readTxn(txn)) };
       case 'grant':
-        return { responseData: decode(lease.leaseGrantResponse, (granted) => client.extendLease(granted, 'grant')) };
+        return { responseData: decode(lease.leaseGrantResponse, (granted) => client.extendLease(granted, 'grant', member)) };
       case 'keepalive':
-        return { responseData: decode(lease.leaseKeepAliveResponse, (kept) => client.extendLease(kept, 'renewal')) };
+        return { responseData: decode(lease.leaseKeepAliveResponse, (kept) => client.extendLease(kept, 'renewal', member)) };
       case 'revoke':
         return { requestData: decode(lease.leaseRevokeRequest, ({ id }) => client.revokeLease(id)) };
+      case 'lock':
+        return { requestData: decode(lockRequest, (lock) => client.addLock(waiterKey(lock), lock.lease)) };
+      case 'campaign':
+        return { requestData: decode(campaignRequest, (bid) => client.addLock(waiterKey(bid), bid.lease)) };
+      case 'unlock':
+        return { requestData: decode(unlockRequest, ({ key }) => client.removeLock(key)) };
+      case 'resign':
+        return { requestData: decode(resignRequest, ({ leader }) => leader && client.removeLock(leader.key)) };
       default:
         return {};
     }
+  }
+
+  #readDelete(range: KeyRange): void {
+    this.#client.addRange(range);
+    this.#client.removeLock(range.key);
   }
 
   /** Client libraries take a lock with a conditional put under a lease. */
   #readTxn({ compare, success, failure }: kv.TxnRequestMessage): void {
     if (success.length > 0 && success.every(({ requestRange }) => requestRange)) this.#client.addRead('Txn');
     for (const { requestPut, requestRange, requestDeleteRange, requestTxn } of [...success, ...failure]) {
-      const range = requestRange ?? requestDeleteRange;
-      if (range) this.#client.addRange(range);
-      if (requestPut?.lease && compare.length > 0) this.#client.features.add('lock');
+      if (requestRange) this.#client.addRange(requestRange);
+      if (requestDeleteRange) this.#readDelete(requestDeleteRange);
+      if (requestPut?.lease && compare.length > 0) {
+        this.#client.features.add('lock');
+        this.#client.addLock(requestPut.key, requestPut.lease);
+      }
       if (requestTxn) this.#readTxn(requestTxn);
     }
   }
@@ -160,4 +180,9 @@ export class EtcdUseReader {
       },
     };
   }
+}
+
+/** Returns the key that etcd's services for locks and elections put for a waiter. */
+function waiterKey({ name, lease }: { readonly name: Uint8Array; readonly lease: bigint }): Uint8Array {
+  return Buffer.concat([name, Buffer.from(`/${lease.toString(16)}`)]);
 }
