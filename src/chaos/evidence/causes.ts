@@ -3,6 +3,7 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
+import { holderClauses } from '../../faults/model/used-member.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import {
   type CheckKind,
@@ -110,12 +111,16 @@ function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult, 'fault
     `${durationText(Math.abs(when.fromMs - ms))} ${ms <= when.fromMs ? 'before the failure' : 'after the start of the failure'}`;
   const active = begun.filter(({ toMs }) => toMs >= when.fromMs);
   if (active.length > 0)
-    return active.map(({ command, fromMs }) => `during fault ${command}, which began ${relative(fromMs)}`);
+    return active.map((fault) => withHolders(`during fault ${fault.command}, which began ${relative(fault.fromMs)}`, fault));
   const [last] = begun.sort((a, b) => b.toMs - a.toMs);
   if (last === undefined) return ['before the first fault'];
   // Silenced connections never work again.
   const end = last.type === 'silence' ? '' : ` and ended ${relative(last.toMs)}`;
-  return [`after fault ${last.command}, which began ${relative(last.fromMs)}${end}`];
+  return [withHolders(`after fault ${last.command}, which began ${relative(last.fromMs)}${end}`, last)];
+}
+
+function withHolders(sentence: string, { holders = [] }: FaultPeriod): string {
+  return [sentence, ...holderClauses(holders)].join('; ');
 }
 
 function latest(sentences: readonly string[]): readonly string[] {

@@ -2,7 +2,7 @@
 
 import type { Qualifier } from '../../base/qualifier.ts';
 import type { Platform } from '../../base/system/platform.ts';
-import type { Aftermath } from '../../supervisor/observe/model.ts';
+import type { Aftermath, Holder } from '../../supervisor/observe/model.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';
 import { type Count, type Coverage, countsText } from '../history/coverage.ts';
 import type { FailureCode, WitnessEntry } from '../history/verdict.ts';
@@ -118,6 +118,8 @@ export interface FaultPeriod extends Span {
   readonly command: string;
   /** What the fault did, for people. */
   readonly text: string;
+  /** The clients that had a watch, lease or lock on a member that the fault hit. */
+  readonly holders?: readonly Holder[];
   /** What `stale-primary` had left behind at its heal. */
   readonly aftermath?: Aftermath;
   /** Present if a step with the target `all` has injected the fault. The faults of one such step have the same `id`. */

@@ -1,7 +1,8 @@
 /** Explains a failure: the response, and the log lines that the run without faults lacks. Pure. */
 
+import { holderClauses } from '../../faults/model/used-member.ts';
 import { isEtcd } from '../../supervisor/participant.ts';
-import { responseText } from '../evidence/causes.ts';
+import { causesOf, responseText } from '../evidence/causes.ts';
 import { type FailureStory, failureStory } from '../evidence/failure-story.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { cutLines } from '../result/disk-result.ts';
@@ -46,12 +47,20 @@ export function explain(failed: Failed, baseline: Ran, culprits: readonly string
     .find(({ lines }) => lines.length > 0);
   return {
     ...(exception && { exception }),
-    ...(story !== null && { story }),
+    ...(story !== null && { story: withHolders(story, failed) }),
     ...(disk.length > 0 && { disk }),
     response: responseText(failure),
     ...(witness !== undefined && { diagram: timeAxis(sinceStart(witness, failed.ran.result)) }),
     log: witness === undefined ? logExcerpts(usual, logs, process) : [],
   };
+}
+
+/** Adds who had a watch, lease or lock on the member that the last fault before the failure hit. */
+function withHolders(story: FailureStory, { symptom, ran: { result } }: Failed): FailureStory {
+  const endMs = causesOf(result).find(({ name }) => name === symptom.check)?.when?.toMs ?? Number.POSITIVE_INFINITY;
+  const fault = result.faults?.findLast(({ fromMs, holders }) => fromMs <= endMs && holders !== undefined);
+  const lines = holderClauses(fault?.holders ?? []).map((clause) => `observed: at ${fault?.command}, ${clause}`);
+  return { ...story, observed: [...story.observed, ...lines] };
 }
 
 /** Returns the exception of each process of the application whose last lines the result of this run quotes. */

@@ -118,10 +118,11 @@ export class FaultTimeline {
 
   /** Active faults last until `nowMs`. */
   periods(nowMs: number): readonly FaultPeriod[] {
-    return this.records.map(({ fault: { type, command, text, aftermath }, heal, ...start }) => ({
+    return this.records.map(({ fault: { type, command, text, holders, aftermath }, heal, ...start }) => ({
       type,
       command,
       text,
+      ...(holders && { holders }),
       ...(aftermath && { aftermath }),
       ...start,
       toMs: heal?.atMs ?? nowMs,
