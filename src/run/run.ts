@@ -309,6 +309,15 @@ export class Run {
     );
   }
 
+  /** Resolves to the ports to which a process has tried to connect. Null unless the tap has seen all its attempts. */
+  async calledPorts({ spec, containers }: SupervisedProcess): Promise<readonly number[] | null> {
+    const { proxy } = this.#resources;
+    if (spec.launcher === undefined || this.#resources.tap === null) return null;
+    if (containers.owned !== null || proxy.missedCallers.has(spec.name)) return null;
+    const ports = await proxy.ask('calledPorts', spec.name);
+    return ports.ok ? ports.value : null;
+  }
+
   /** The addresses of development that the test has replaced. */
   get leading(): Pick<Leading, 'moves' | 'socketMoves'> {
     return this.#resources.privateServers.leading;

@@ -111,7 +111,9 @@ function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult, 'fault
     `${durationText(Math.abs(when.fromMs - ms))} ${ms <= when.fromMs ? 'before the failure' : 'after the start of the failure'}`;
   const active = begun.filter(({ toMs }) => toMs >= when.fromMs);
   if (active.length > 0)
-    return active.map((fault) => withHolders(`during fault ${fault.command}, which began ${relative(fault.fromMs)}`, fault));
+    return active.map((fault) =>
+      withHolders(`during fault ${fault.command}, which began ${relative(fault.fromMs)}`, fault),
+    );
   const [last] = begun.sort((a, b) => b.toMs - a.toMs);
   if (last === undefined) return ['before the first fault'];
   // Silenced connections never work again.

@@ -9,7 +9,7 @@
 
 import * as z from 'zod';
 import { refusalReasons } from '../../etcd/admin-protocol.ts';
-import { type RunEvent, etcdHoldings, readOnlyObstacles } from '../../supervisor/observe/model.ts';
+import { etcdHoldings, type RunEvent, readOnlyObstacles } from '../../supervisor/observe/model.ts';
 import { upgradeFault } from './upgrade.ts';
 
 export const recordingVersion = 1;
@@ -182,7 +182,7 @@ const call = z.object({
   server: text,
   connections: number,
   readOnly: readOnly.optional(),
-  holds: z.array(z.enum(etcdHoldings)).optional(),
+  holds: z.array(z.enum(etcdHoldings)).readonly().optional(),
 });
 
 /** A service is new, has come up, or has gone down. */

@@ -162,7 +162,13 @@ export class Replay {
       }
       if (record.type === 'call') {
         const { caller, server, connections, readOnly, holds } = record;
-        calls.set(`${caller} ${server}`, { caller, server, connections, ...(readOnly && { readOnly }), ...(holds && { holds }) });
+        calls.set(`${caller} ${server}`, {
+          caller,
+          server,
+          connections,
+          ...(readOnly && { readOnly }),
+          ...(holds && { holds }),
+        });
       }
       if (record.type === 'cluster') {
         const { name, leader, rivals } = record;

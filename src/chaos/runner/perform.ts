@@ -62,6 +62,7 @@ import { Disks, unusedFolderWarnings } from './usage/disks.ts';
 import { EtcdWaits } from './usage/etcd-waits.ts';
 import { findIdleCuts } from './usage/idle-cuts.ts';
 import { udpUsersOf } from './usage/udp-users.ts';
+import { withUncalledEtcd } from './usage/uncalled-etcd.ts';
 import { pause } from './waits.ts';
 
 /** How many lines of how many processes a result quotes. The logs have the rest. */
@@ -420,7 +421,8 @@ class ScenarioRun {
 
   /** Without steps, only failures mean anything. */
   async #judgeLateProbes(): Promise<void> {
-    for (const report of [...(await this.#probes.judgeAnswers()), ...(await this.#crashes.checks())])
+    const probes = await withUncalledEtcd(await this.#probes.judgeAnswers(), this.#run);
+    for (const report of [...probes, ...(await this.#crashes.checks())])
       if (report.outcome === 'failed') this.#check(report);
   }
 

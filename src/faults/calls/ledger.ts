@@ -1,4 +1,5 @@
 /** Counts the calls on all links, decides which of them a rule hits, and keeps a trace. Pure. */
+import { firstOf } from '../../base/english.ts';
 import type { Random } from '../../base/ports.ts';
 import {
   type CallPhase,
@@ -15,11 +16,16 @@ import { TracedWrites, traceOverflow } from './traced-writes.ts';
 /** A trace ignores further calls. */
 export const tracedCallsMax = 20_000;
 const tracedWritesMax = 100_000;
+/** A rule counts the calls with so many different labels, and names the most frequent ones. */
+const seenLabelsMax = 100;
+const shownLabelsMax = 8;
 const shareSteps = 1_000_000;
 
 interface Counter {
   readonly rule: CallRule;
   readonly matched: { label: number; command: number };
+  /** How many calls with each label have begun on its links, whether they match or not. */
+  readonly seen: Map<string, number>;
   hit: number;
   finished: number;
 }
@@ -62,11 +68,16 @@ export class CallLedger {
 
   add(rule: CallRule): void {
     this.#epoch++;
-    this.#counters.set(rule.id, { rule, matched: { label: 0, command: 0 }, hit: 0, finished: 0 });
+    this.#counters.set(rule.id, { rule, matched: { label: 0, command: 0 }, seen: new Map(), hit: 0, finished: 0 });
   }
 
-  remove(id: number): void {
+  /** Returns a clause that lists the calls on the rule's links, or null if the rule has hit one. */
+  remove(id: number): string | null {
+    const counter = this.#counters.get(id);
     this.#counters.delete(id);
+    if (counter === undefined || counter.hit > 0) return null;
+    const labels = [...counter.seen].sort(([, a], [, b]) => b - a).map(([label, count]) => `"${label}" ×${count}`);
+    return `the calls were: ${firstOf(labels, shownLabelsMax) || 'none'}`;
   }
 
   /** Whether the calls on this link have to be decoded. Hot path: called for every chunk. */
@@ -117,7 +128,10 @@ export class CallLedger {
     this.#record(call, phase);
     let winner: CallRule | null = null;
     for (const counter of this.#counters.values()) {
-      const { rule, matched } = counter;
+      const { rule, matched, seen } = counter;
+      const isSeen = phase === 'request' && isOnLink(rule, call.caller, call.server);
+      if (isSeen && (seen.has(call.label) || seen.size < seenLabelsMax))
+        seen.set(call.label, (seen.get(call.label) ?? 0) + 1);
       const part = appliesTo(rule, call, phase) ? matchedBy(rule, call) : null;
       if (part === null || (part === 'command' && skipsCommands(counter))) continue;
       matched[part]++;

@@ -81,6 +81,11 @@ export class FaultController {
     return this.#injector.firings.get(id);
   }
 
+  /** Returns a clause that lists the calls on the links of a healed `call` fault, unless it has hit one. */
+  callsSeenBy(id: string): string | undefined {
+    return this.#injector.seenCalls.get(id);
+  }
+
   /** Returns a fault that could not be healed if this process became another kind of etcd, or null if there is none. */
   faultTiedTo(name: string): FaultFacts | null {
     const isTied = ({ kind, plan }: ActiveFault) =>

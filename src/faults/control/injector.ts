@@ -27,6 +27,8 @@ const pollMs = 250;
 export class Injector {
   /** What has come of the faults that defer another fault, by their ids. */
   readonly firings = new Map<string, Promise<Result<string, string>>>();
+  /** See `FaultController.callsSeenBy`. */
+  readonly seenCalls = new Map<string, string>();
   readonly #options: FaultOptions;
   readonly #active: ActiveFaults;
   readonly #admission: Admission;
@@ -149,6 +151,10 @@ export class Injector {
         this.firings.set(active.facts.id, Promise.resolve(err(reason)));
         this.#active.explain(active, reason);
         await this.#healer.heal([active.facts.id]);
+      },
+      unhit: (calls) => {
+        this.seenCalls.set(active.facts.id, calls);
+        this.#active.explain(active, `no call was hit; ${calls}`);
       },
       spent: async () => {
         if (active.facts.effectiveMs !== null) await this.#healer.heal([active.facts.id]);

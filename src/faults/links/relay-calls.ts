@@ -7,7 +7,7 @@ import type { TlsFallback } from '../calls/tls-policies.ts';
 import type { CallFault, TracedCall } from '../model/call.ts';
 import type { EtcdUse } from '../model/etcd-use.ts';
 import type { Link } from '../model/link-backend.ts';
-import type { Steps } from '../model/tools.ts';
+import { type Steps, success } from '../model/tools.ts';
 import type { ProxyThread } from '../proxy/thread.ts';
 
 export class RelayCalls {
@@ -27,7 +27,12 @@ export class RelayCalls {
         if (trigger !== undefined) proxy.triggers.set(id, trigger);
         return proxy.ask('addCallRule', { ...fault, id, links });
       },
-      end: () => proxy.ask('removeCallRule', id).finally(() => proxy.triggers.delete(id)),
+      async end() {
+        const calls = await proxy.ask('removeCallRule', id);
+        if (calls.ok && calls.value !== null) proxy.triggers.get(id)?.unhit(calls.value);
+        proxy.triggers.delete(id);
+        return calls.ok ? success : calls;
+      },
     };
   }
 

@@ -14,7 +14,7 @@ import {
   isVoter,
 } from '../../supervisor/participant.ts';
 import { isAwake, type LiveParticipant } from './live-state.ts';
-import { type Use, usedMember, useIn } from './used-member.ts';
+import { parseUse, type Use, usedMember } from './used-member.ts';
 
 /** The name of a process, or one of the `roleTargets`, or `leader:CLUSTER`, `follower:CLUSTER` or `used-by:NAME`. */
 export type Target = string;
@@ -72,7 +72,7 @@ export class TargetResolver {
     if (named !== undefined) return ok(named);
     const role = roleIn(target);
     if (role !== null) return this.#byRole(role);
-    const use = useIn(target);
+    const use = parseUse(target);
     if (use !== null) return this.#usedBy(use);
     if (this.groupOf(target) !== null) return err(`${target} stands for several processes: name one`);
     const [member, other] = this.#targets.filter(({ etcd }) => etcd?.name === target);
@@ -286,7 +286,7 @@ export class TargetResolver {
 
   /** Returns a warning if the target is `used-by:NAME`, and several members fit it. Otherwise returns null. */
   doubtAbout(target: Target): string | null {
-    const use = useIn(target);
+    const use = parseUse(target);
     const used = use === null ? null : usedMember(use, this.everybody);
     return used?.ok ? used.value.doubt : null;
   }

@@ -64,6 +64,8 @@ export interface Trigger {
   spent(): Promise<void>;
   /** The fault's call can no longer come. */
   missed(reason: string): Promise<void>;
+  /** The fault is being healed, and has hit no call. `calls` is a clause about those that it has seen. */
+  unhit(calls: string): void;
 }
 
 /** The full set of tools, which only faults on etcd get. */

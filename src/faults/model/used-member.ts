@@ -20,7 +20,7 @@ export interface UsedMember {
   readonly doubt: string | null;
 }
 
-export function useIn(target: string): Use | null {
+export function parseUse(target: string): Use | null {
   const [, user, holding = null] = /^used-by:([^:]+)(?::(.*))?$/.exec(target) ?? [];
   return user === undefined ? null : { target, user, holding };
 }
@@ -68,7 +68,9 @@ function doubtAbout(holders: readonly Holder[], target: string, wanted: EtcdHold
   if (first === undefined || second === undefined) return null;
   const isOnOne = (holding: EtcdHolding) => holders.filter(({ holds }) => has(holds, holding)).length === 1;
   const choices = etcdHoldings
-    .filter((holding) => wanted === undefined && isOnOne(holding) && holders.some(({ holds }) => holds.includes(holding)))
+    .filter(
+      (holding) => wanted === undefined && isOnOne(holding) && holders.some(({ holds }) => holds.includes(holding)),
+    )
     .map((holding) => `${target}:${holding}`);
   const advice = choices.length === 0 ? 'name each member in a fault of its own' : `write ${listed(choices, 'or')}`;
   return `${first.caller} uses several members (${placesOf(holders)}), and ${target} is only ${first.server}: ${advice}`;

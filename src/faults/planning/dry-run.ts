@@ -13,7 +13,7 @@ import {
 import { endsOf, namesOf, othersThan } from '../model/link-resolver.ts';
 import type { LiveParticipant } from '../model/live-state.ts';
 import { TargetResolver } from '../model/target-resolver.ts';
-import { useIn } from '../model/used-member.ts';
+import { parseUse } from '../model/used-member.ts';
 import { type FaultCommand, type Injection, isInjection } from '../table.ts';
 import { planFaults } from './all-target.ts';
 import { withNestedFaults } from './parse.ts';
@@ -117,7 +117,7 @@ export function realAddressProblem(command: Injection, participants: readonly Pa
 /** Whether a run has to start with the relay for this command. */
 export function usesRelay(command: Injection, participants: readonly Participant[]): boolean {
   const targets = targetsOf(command);
-  if (targets.some((target) => useIn(target) !== null)) return true;
+  if (targets.some((target) => parseUse(target) !== null)) return true;
   if (!isOnLinks(command)) return false;
   const plans = possiblePlans(command, participants);
   // The command may fit later, when the run has been scaled.

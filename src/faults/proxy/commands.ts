@@ -25,7 +25,8 @@ export interface ProxyCommands {
   watchForWrites(): Promise<void>;
   beginSteps(): void;
   addCallRule(rule: CallRule): void;
-  removeCallRule(id: number): void;
+  /** See `CallLedger.remove`. */
+  removeCallRule(id: number): string | null;
   hideCredentials(values: readonly string[]): void;
   recordWrites(firstActionId: number, tlsCallers: readonly string[], comparesColumns?: boolean): Promise<void>;
   tlsFallbacks(): readonly TlsFallback[];
@@ -42,6 +43,8 @@ export interface ProxyCommands {
   setServices(services: LinkProxy['services']): Promise<void>;
   /** Replaces the addresses at which the containers of a process are reached. */
   publish(name: string, addresses: readonly Address[]): void;
+  /** See `Tap.calledPorts`. */
+  calledPorts(caller: string): readonly number[];
   outsideCalls(): readonly OutsideCall[];
   /** Resolves to the name of the socket that launchers connect to. */
   openTap(options: TapOptions): Promise<string>;

@@ -286,11 +286,12 @@ export class LinkProxy {
     return open.length;
   }
 
-  /** Responses that the rule has delayed are sent at once. */
-  removeCallRule(id: number): void {
-    this.callHooks?.ledger.remove(id);
+  /** Responses that the rule has delayed are sent at once. Returns the same as `CallLedger.remove`. */
+  removeCallRule(id: number): string | null {
+    const unhit = this.callHooks?.ledger.remove(id) ?? null;
     for (const { connections } of this.#routes.values())
       for (const { interceptor } of connections) interceptor?.endDelays(id);
+    return unhit;
   }
 
   /** See `LinkBackend.probe`. Nothing can be added under TLS, but members send their own heartbeat every 1.7 s. */

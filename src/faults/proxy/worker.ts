@@ -131,6 +131,7 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     publish(name, addresses) {
       proxy.published = [{ name, addresses }, ...proxy.published.filter((other) => other.name !== name)];
     },
+    calledPorts: (caller) => tap.calledPorts(caller),
     outsideCalls: () => tap.outsideCalls,
     openTap: (options) => tap.open(options, judgeCall),
     originOf: (port) => proxy.originOf(port),

@@ -40,6 +40,7 @@ describe('a trial', () => {
 describe('a fault in a step of its own', () => {
   it.each([
     ['none', `${loss('request')} --nth 2`, 'inconclusive', 'no call was hit'],
+    ['none', 'call --link web=db --match delete --lose-request', 'inconclusive', '"insert into orders" ×1'],
     ['stuck', loss('request'), 'failed', 'does not work again'],
   ] as const)('with the variant %s: %s is %s', async (variant, fault, outcome, text) => {
     const steps = [{ action: 'order' }, { fault }, { action: 'order' }];

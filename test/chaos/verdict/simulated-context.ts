@@ -10,7 +10,10 @@ import type { Run } from '../../../src/run/run.ts';
 /** The parts of a run that steps, probes and actions use. */
 export type SimulatedRun = ActionContext['run'] &
   ObservedRun &
-  Pick<Run, 'everybody' | 'remote' | 'changed'> & { readonly observer: Pick<Run['observer'], 'poll' | 'pollRoles'> };
+  Pick<Run, 'everybody' | 'remote' | 'changed'> & {
+    readonly observer: Pick<Run['observer'], 'poll' | 'pollRoles'>;
+    readonly faults: Pick<Run['faults'], 'callsSeenBy'>;
+  };
 
 /** Carries out a command of the scenario, and resolves to its exit code. */
 type Execute = (command: string) => Promise<number>;

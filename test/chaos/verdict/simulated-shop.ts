@@ -79,6 +79,7 @@ export class SimulatedShop {
   readonly #shop: Shop;
   readonly #clock: Clock;
   readonly #ledger: CallLedger;
+  readonly #seenCalls = new Map<string, string | undefined>();
   readonly #armed = new Map<string, FaultFacts>();
   readonly #ids: string[] = [];
   readonly #damaged: Set<string>;
@@ -117,6 +118,7 @@ export class SimulatedShop {
       },
       faults: {
         faults: () => [...this.#armed.values()],
+        callsSeenBy: (id) => this.#seenCalls.get(id),
         execute: async (command) => ok({ text: '', faults: this.#execute(command) }),
       },
       relay: {
@@ -291,7 +293,7 @@ export class SimulatedShop {
   }
 
   #heal(id: string): void {
-    this.#ledger.remove(Number(id));
+    this.#seenCalls.set(id, this.#ledger.remove(Number(id)) ?? undefined);
     this.#armed.delete(id);
     this.#emit({ type: 'fault-healed', id } as RunEvent);
   }

@@ -443,11 +443,10 @@ export class StepRunner {
       const aftermath = isArmed ? this.#context.faults.timeline.of(id)?.fault.aftermath : undefined;
       for (const gap of aftermath?.gaps ?? []) this.#context.qualify('partial-fault', gap, result?.line);
       // An armed fault passes its step before the fault has had an effect.
-      if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
-        this.#note(
-          { ...result, outcome: 'inconclusive', detail: aftermath?.summary ?? `no call was hit: ${result.detail}` },
-          at,
-        );
+      if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted) {
+        const unhit = [`no call was hit: ${result.detail}`, this.#context.run.faults.callsSeenBy(id) ?? []].flat();
+        this.#note({ ...result, outcome: 'inconclusive', detail: aftermath?.summary ?? unhit.join('; ') }, at);
+      }
       this.#lasting.delete(completed);
     });
     this.#lasting.add(completed);

@@ -69,7 +69,11 @@ export class EtcdClientState {
   }
 
   /** `ttl` is in seconds. etcd responds with 0 to the renewal of a lease that has expired. */
-  extendLease({ id, ttl }: { readonly id: bigint; readonly ttl: number }, by: 'grant' | 'renewal', member: string): void {
+  extendLease(
+    { id, ttl }: { readonly id: bigint; readonly ttl: number },
+    by: 'grant' | 'renewal',
+    member: string,
+  ): void {
     const { sinceMs = this.now() } = this.#leases.get(id) ?? {};
     this.#leases.delete(id);
     if (ttl <= 0) return;

@@ -110,9 +110,13 @@ export class EtcdUseReader {
       case 'txn':
         return { requestData: decode(kv.txnRequest, (txn) => this.#readTxn(txn)) };
       case 'grant':
-        return { responseData: decode(lease.leaseGrantResponse, (granted) => client.extendLease(granted, 'grant', member)) };
+        return {
+          responseData: decode(lease.leaseGrantResponse, (granted) => client.extendLease(granted, 'grant', member)),
+        };
       case 'keepalive':
-        return { responseData: decode(lease.leaseKeepAliveResponse, (kept) => client.extendLease(kept, 'renewal', member)) };
+        return {
+          responseData: decode(lease.leaseKeepAliveResponse, (kept) => client.extendLease(kept, 'renewal', member)),
+        };
       case 'revoke':
         return { requestData: decode(lease.leaseRevokeRequest, ({ id }) => client.revokeLease(id)) };
       case 'lock':

@@ -78,6 +78,7 @@ export class Tap {
   /** A client may dial these, because `getpeername()` shows them. Closed ports stay: a request can race a close. */
   readonly #relayPorts = new Set<number>();
   readonly #outsideCalls = new Map<string, OutsideCall>();
+  readonly #calledPorts = new Map<string, Set<number>>();
   /** By the caller, the target and the inode of its listener. */
   readonly #verdicts = new Map<string, CallVerdict>();
   #relays = true;
@@ -100,6 +101,11 @@ export class Tap {
   /** The most recent calls to servers on this machine that are neither processes of the run nor services. */
   get outsideCalls(): readonly OutsideCall[] {
     return [...this.#outsideCalls.values()];
+  }
+
+  /** Returns the ports on this machine to which a process has ever tried to connect, also without the relay. */
+  calledPorts(caller: string): readonly number[] {
+    return [...(this.#calledPorts.get(caller) ?? [])];
   }
 
   /** Resolves to the name of the socket that launchers connect to. Rejects if it cannot listen. */
@@ -169,6 +175,7 @@ export class Tap {
 
   async #route(request: Request): Promise<number> {
     const { caller, host, port, inode } = request;
+    this.#calledPorts.set(caller, (this.#calledPorts.get(caller) ?? new Set<number>()).add(port));
     const container = this.#proxy.published.find(({ addresses }) => addresses.some((own) => leadsTo(request, own)));
     const owner = await this.#serverAt(request);
     const isOfRun = owner !== null || container !== undefined || this.#relayPorts.has(port);
