@@ -1,5 +1,5 @@
 // The little that the workers need of etcd, over etcd's JSON API. Both functions throw if an answer takes more than two seconds.
-const [member] = process.env.CLUSTERCTL_ENDPOINTS.split(',');
+const members = process.env.CLUSTERCTL_ENDPOINTS.split(',');
 
 /**
  * Takes the lock with a lease that ends if it is not renewed for so many seconds. Resolves to that lease and to a number that grows with each
@@ -22,7 +22,12 @@ export async function renew(lease) {
 
 async function ask(path, request) {
   const options = { method: 'POST', body: JSON.stringify(request), signal: AbortSignal.timeout(2000) };
-  const answer = await fetch(`${member}/v3/${path}`, options);
-  if (!answer.ok) throw new Error(await answer.text());
-  return answer.json();
+  try {
+    const answer = await fetch(`${members[0]}/v3/${path}`, options);
+    if (!answer.ok) throw new Error(await answer.text());
+    return await answer.json();
+  } catch (error) {
+    members.push(members.shift()); // the next request goes to another member
+    throw error;
+  }
 }

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../chaos.schema.json
 # What it teaches: nobody tells a client that is cut off that it has lost its lock. It has to watch its own clock.
-cluster: { members: 1, procfile: Procfile } # APP=fixed runs the twin without the bug
+cluster: { members: 3, procfile: Procfile } # APP=fixed runs the twin without the bug
 load: false
 probes:
   one-holder: { never: two holders, in: printer }

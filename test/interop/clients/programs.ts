@@ -28,18 +28,60 @@ const here = import.meta.dirname;
 /** The Python of the client programs. It is older than that of the SDK because etcd-client-py has no wheel for 3.15. */
 const interpreter = `python${readFileSync(join(here, 'python/.python-version'), 'utf8').trim()}`;
 
-function python(name: string, file: string): ClientProgram {
+function python(name: string, file: string, verb = 'use'): ClientProgram {
   return {
     name,
     files: [`python/${file}.txt`, 'python/.python-version'],
     // The lists are complete, so pip need not look for dependencies.
     install: `${interpreter} -m pip install --quiet --no-deps --target . --requirement ${file}.txt`,
     program: (folder) => ({
-      command: [interpreter, join(here, 'python', `use_${file}.py`)],
+      command: [interpreter, join(here, 'python', `${verb}_${file}.py`)],
       env: { PYTHONPATH: folder, PYTHONDONTWRITEBYTECODE: '1' },
     }),
   };
 }
+
+function node(script: string): ClientProgram {
+  return {
+    name: 'etcd3 for Node',
+    files: ['node/package.json', 'node/package-lock.json'],
+    install: 'npm ci --ignore-scripts --no-audit --no-fund',
+    program: (folder) => ({
+      command: [process.execPath, join(here, 'node', script)],
+      env: { NODE_PATH: join(folder, 'node_modules') },
+    }),
+  };
+}
+
+function go(source: string): ClientProgram {
+  return {
+    name: 'clientv3 for Go',
+    files: ['go/go.mod', 'go/go.sum', source],
+    install: 'go build -o program',
+    program: (folder) => ({ command: [join(folder, 'program')], env: {} }),
+  };
+}
+
+function java(main: string): ClientProgram {
+  return {
+    name: 'jetcd',
+    files: ['java/pom.xml', `java/${main}.java`],
+    install: `mvn -q -B dependency:copy-dependencies -DoutputDirectory=lib && javac -cp "lib/*" -d . ${main}.java`,
+    program: (folder) => ({
+      // These flags halve the start.
+      command: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', `${folder}:${folder}/lib/*`, main],
+      env: {},
+    }),
+  };
+}
+
+/** HTTP servers on PORT that put a key for each request, by their language. */
+export const serverPrograms: Readonly<Record<string, ClientProgram>> = {
+  go: go('go/server/server.go'),
+  java: java('ServeJetcd'),
+  node: node('serve-etcd3.cjs'),
+  python: python('etcd3 for Python', 'etcd3', 'serve'),
+};
 
 export const clientPrograms: readonly ClientProgram[] = [
   python('etcd3 for Python', 'etcd3'),
@@ -48,31 +90,9 @@ export const clientPrograms: readonly ClientProgram[] = [
   python('aetcd', 'aetcd'),
   python('etcd-client-py', 'etcd_client_py'),
   python('Patroni', 'patroni'),
-  {
-    name: 'etcd3 for Node',
-    files: ['node/package.json', 'node/package-lock.json'],
-    install: 'npm ci --ignore-scripts --no-audit --no-fund',
-    program: (folder) => ({
-      command: [process.execPath, join(here, 'node/use-etcd3.cjs')],
-      env: { NODE_PATH: join(folder, 'node_modules') },
-    }),
-  },
-  {
-    name: 'clientv3 for Go',
-    files: ['go/go.mod', 'go/go.sum', 'go/main.go'],
-    install: 'go build -o program',
-    program: (folder) => ({ command: [join(folder, 'program')], env: {} }),
-  },
-  {
-    name: 'jetcd',
-    files: ['java/pom.xml', 'java/UseJetcd.java'],
-    install: 'mvn -q -B dependency:copy-dependencies -DoutputDirectory=lib && javac -cp "lib/*" -d . UseJetcd.java',
-    program: (folder) => ({
-      // These flags halve the start.
-      command: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', `${folder}:${folder}/lib/*`, 'UseJetcd'],
-      env: {},
-    }),
-  },
+  node('use-etcd3.cjs'),
+  go('go/main.go'),
+  java('UseJetcd'),
   {
     name: 'etcd-client for Rust',
     files: ['rust/Cargo.toml', 'rust/Cargo.lock', 'rust/main.rs'],
