@@ -25,7 +25,8 @@ import { tableLines } from '../table.ts';
 import { warn } from '../warn.ts';
 import { warnTest } from '../warn-test.ts';
 
-const details = `NAME is a process, or leader, follower, random, all or used-by:PROCESS[:watch|lease|lock].
+const details = `NAME is a process, or leader, follower, random, all or used-by:PROCESS.
+used-by:PROCESS:watch, :lease or :lock is the member that has that one.
 clusterctl help fault VERB shows the flags of a fault.`;
 
 const pollMs = 50;

@@ -70,7 +70,7 @@ async function simulate(text: string) {
       remote: null,
       relay: null,
       changed: async () => {},
-      faults: { ...run.faults, execute: () => expect.unreachable() },
+      faults: { callsSeenBy: () => undefined, ...run.faults, execute: () => expect.unreachable() },
     },
     { clock, scenario, interrupted: new AbortController().signal },
     async (command) => Number(command.replace('exit ', '')),
