@@ -42,6 +42,8 @@ async function feed(
     env: environment,
     extendEnv: false,
     reject: false,
+    // Its signal handler would take the interrupt for the end of this process, and kill the shell.
+    cleanup: false,
   });
   // On a busy machine, we may hear that the pager has died of an interrupt before we get the interrupt ourselves.
   if (signal === 'SIGINT' || exitCode === 130) await within(interrupted, interruptMs);

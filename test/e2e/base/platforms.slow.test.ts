@@ -149,14 +149,11 @@ describe('in a slim image', () => {
 
 it('Windows gets one sentence, from the command and from the library', async () => {
   writeFileSync(join(cwd, 'windows.cjs'), "Object.defineProperty(process, 'platform', { value: 'win32' });");
-  const CLUSTERCTL_NODE_OPTIONS = `--require ${join(cwd, 'windows.cjs')}`;
+  const NODE_OPTIONS = `--require ${join(cwd, 'windows.cjs')}`;
   const sentence = 'Windows itself is not supported: use WSL (https://aka.ms/wsl)';
-  expect(await clusterctl('start', { CLUSTERCTL_NODE_OPTIONS })).toMatchObject({
-    exitCode: 1,
-    stderr: `clusterctl: ${sentence}`,
-  });
+  expect(await clusterctl('start', { NODE_OPTIONS })).toMatchObject({ exitCode: 1, stderr: `clusterctl: ${sentence}` });
   const script = `require(${JSON.stringify(join(root, 'dist/index.js'))}).startCluster().catch(({ message }) => console.log(message))`;
-  expect((await node(['-e', script], { CLUSTERCTL_NODE_OPTIONS })).stdout).toBe(sentence);
+  expect((await node(['-e', script], { CLUSTERCTL_NODE_OPTIONS: NODE_OPTIONS })).stdout).toBe(sentence);
 });
 
 it('etcdctl completes without the features that the bash of macOS lacks', async () => {
