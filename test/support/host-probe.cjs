@@ -3,6 +3,7 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 const { appendFileSync, readdirSync, renameSync, writeFileSync } = require('node:fs');
 const { Socket } = require('node:net');
 const { getHeapStatistics } = require('node:v8');
+const { isMainThread } = require('node:worker_threads');
 
 const bugs = {
   'crash-at-once': (fail) => fail(),
@@ -13,8 +14,8 @@ const { emit } = Socket.prototype;
 Socket.prototype.emit = function (event, ...values) {
   const wasHeard = emit.call(this, event, ...values);
   const [chunk] = values;
-  // Only what a client sends to a member counts.
-  if (event !== 'data' || !this.server || !Buffer.isBuffer(chunk)) return wasHeard;
+  // Only what a client sends to a member counts. The relay's thread sees the same bytes.
+  if (!isMainThread || event !== 'data' || !this.server || !Buffer.isBuffer(chunk)) return wasHeard;
   const key = Object.keys(bugs).find((one) => chunk.includes(one));
   bugs[key]?.(() => {
     throw new Error('a planted bug');

@@ -88,7 +88,10 @@ it.concurrent('a request whose code is missing fails, and works once the install
 it.concurrent('a deleted working folder is named, and does not end the run', async (test) => {
   const { succeed, attempt, root } = machine(test, { 'shop/Procfile': idle, 'other/Procfile': idle });
   const inDeleted = (line: string) => attempt('.', `mkdir gone && cd gone && rmdir ../gone && ${line}`);
-  test.expect(await inDeleted('clusterctl -d "$ROOT/shop" check')).toBe('valid procfile detected (web)\nexit 0');
+  // The launcher's shell may complain first.
+  test
+    .expect(await inDeleted('clusterctl -d "$ROOT/shop" check'))
+    .toMatch(/^valid procfile detected \(web\)\nexit 0$/m);
   test.expect(await inDeleted('clusterctl version')).toMatch(/exit 0$/);
   for (const command of ['check', 'stop', 'etcdctl get a'])
     test.expect(await inDeleted(`clusterctl ${command}`)).toMatch(/the working folder has been deleted.*exit 1$/s);
