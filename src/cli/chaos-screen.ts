@@ -28,6 +28,8 @@ export class ChaosScreen {
   readonly #stackWarnings = new Set<string>();
   #startMs = 0;
   #status = '';
+  /** The checks of the built-in load that have passed, and are not shown yet. */
+  readonly #ofLoad: string[] = [];
 
   /** A quiet screen shows nothing but warnings, because standard output is for programs. */
   constructor(colour: ColourChoice, isQuiet: boolean) {
@@ -41,8 +43,14 @@ export class ChaosScreen {
   }
 
   open(file: string, seed: number, round?: string): void {
-    this.#startMs = clockMs();
+    this.#printLoad();
+    this.startClock();
     this.#print(`${file}${round === undefined ? '' : `, ${round},`} with seed ${seed}`);
+  }
+
+  /** The preparation before this, such as compiling the helpers, is not on the clock of the messages. */
+  startClock(): void {
+    this.#startMs = clockMs();
   }
 
   begin(text: Redacted<string>): void {
@@ -61,17 +69,30 @@ export class ChaosScreen {
     );
   }
 
-  check({ name, outcome, detail, race }: Redacted<CheckResult>): void {
+  /** With `joinsLoad`, the passing checks of the built-in load share one line. */
+  check({ kind, name, outcome, detail, race }: Redacted<CheckResult>, joinsLoad = false): void {
+    if (joinsLoad && outcome === 'passed' && (kind === 'history' || kind === 'load'))
+      return void this.#ofLoad.push(name);
+    this.#printLoad();
     this.#print(
       `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}${detail === '' ? '' : `: ${oneLine(detail)}`}`,
     );
     for (const line of race === undefined ? [] : drawingLines(race)) this.#print(`  ${plainText(line)}`);
   }
 
+  #printLoad(): void {
+    const names = this.#ofLoad.splice(0);
+    if (names.length > 0)
+      this.#print(
+        `${this.#time()}  ${this.#mark('passed')}  etcd itself, under the built-in load: ${names.join(', ')}`,
+      );
+  }
+
   /** Prints the log tails and the story of a failure, then the verdict, and then the cause. */
   close(result: Redacted<ScenarioResult>, folder: string | null): void {
     const { outcome, seed } = result;
     this.#status = '';
+    this.#printLoad();
     for (const log of tellingOutput(result))
       this.#print(plainText([`${outputTitle(log)}:`, ...log.lines].join('\n    ')));
     for (const line of wrongAnswerLines(result.probes)) this.#print(plainText(line));

@@ -4,13 +4,14 @@
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { errnoCode } from '../base/go/errno.ts';
 import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
 import { lenientPolicy, mergedPolicy, qualifier, type WarningPolicy } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { version } from '../base/system/version.ts';
 import { messageOf } from '../base/thrown.ts';
+import { annotationLines } from '../chaos/evidence/annotations.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
 import { withoutPasswords } from '../chaos/evidence/scenario-copy.ts';
 import { writeEvidence } from '../chaos/evidence/write.ts';
@@ -21,6 +22,7 @@ import type { ClusterFlags } from '../chaos/runner/options/run-options.ts';
 import { quietPlan, redactorOf } from '../chaos/runner/options/secrets.ts';
 import { flagWords, programOf, type Viewer } from '../chaos/runner/request.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
+import type { Scenario } from '../chaos/scenario/scenario.ts';
 import type { ScenarioFile } from '../chaos/scenario-file.ts';
 import { qualifierRecord } from '../chaos/search/trial-qualifiers.ts';
 import { isSlowToStop } from '../chaos/slow-stop.ts';
@@ -112,10 +114,11 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
         known = result;
       },
       progress: {
+        start: () => screen.startClock(),
         say: (sentence) => screen.say(redactor.redact(sentence)),
         begin: (text) => (options.audience ?? screen).begin(redactor.redact(text)),
         end: (step) => screen.end(redactor.redact(step)),
-        check: (check) => screen.check(redactor.redact(check)),
+        check: (check) => screen.check(redactor.redact(check), hasUnaskedLoad(file.scenario)),
       },
       report,
     });
@@ -136,6 +139,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     isKept ||= result.outcome !== 'passed';
     for (const check of result.checks.slice(run.value.checks.length)) screen.check(redactor.redact(check));
     screen.close(result, isKept ? folder : null);
+    if (!options.isTrial) annotate(result, file);
     return { type: 'begun', result };
   } catch (error) {
     if (!isSystemError(error)) throw error;
@@ -144,6 +148,18 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   } finally {
     if (!isKept && folder !== '') rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** Whether the built-in load runs only by default, in a scenario about an application. */
+function hasUnaskedLoad({ load, app, probes, actions }: Scenario): boolean {
+  return load.type === 'plan' && load.isDefault === true && (app !== null || probes.length + actions.length > 0);
+}
+
+/** The runner of GitHub Actions also reads standard error, which leaves standard output to `--json`. */
+function annotate(result: Redacted<ScenarioResult>, { file, scenario }: ScenarioFile): void {
+  if (process.env['GITHUB_ACTIONS'] !== 'true') return;
+  const path = relative(process.env['GITHUB_WORKSPACE'] ?? '.', file);
+  for (const line of annotationLines(result, scenario, path)) process.stderr.write(`${line}\n`);
 }
 
 /** Whether the system has refused something, such as to write on a full disk. Anything else is a bug. */

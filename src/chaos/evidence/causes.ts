@@ -20,6 +20,7 @@ import {
 export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when' | 'failure'> & {
   /** Absent for a step. */
   readonly kind?: CheckKind;
+  readonly subject?: CheckResult['subject'];
   /** Absent for a check. */
   readonly step?: StepResult;
 };
@@ -35,9 +36,7 @@ const responseLengthMax = 300;
  * results. Crashes precede steps, and steps the other checks, because each tends to make the later ones fail.
  */
 export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'checks'>): readonly Cause[] {
-  // A failed probe is the reason why the wait for a recovery has timed out.
-  const hasFailedProbe = checks.some(({ kind, outcome }) => kind === 'probe' && outcome === 'failed');
-  const isEffect = ({ until }: StepResult) => hasFailedProbe && until === 'recovered';
+  const isEffect = (step: StepResult) => followsFailedProbe(step, checks);
   const all = [
     ...checks.filter(({ kind }) => processKinds.includes(kind)),
     ...steps.filter((step) => !isEffect(step)).map(stepCause),
@@ -47,11 +46,21 @@ export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'chec
   return (['failed', 'inconclusive'] as const).flatMap((outcome) => all.filter((cause) => cause.outcome === outcome));
 }
 
-/** Like `causesOf`, but leaves out the step of an action if a check has the same failure. */
+/** A failed probe is the reason why the wait for a recovery has timed out. */
+function followsFailedProbe({ until }: StepResult, checks: readonly CheckResult[]): boolean {
+  return until === 'recovered' && checks.some(({ kind, outcome }) => kind === 'probe' && outcome === 'failed');
+}
+
+/** Like `causesOf`, but has each bug once. */
 export function distinctCausesOf(result: Pick<ScenarioResult, 'steps' | 'checks'>): readonly Cause[] {
-  return causesOf(result).filter(
-    ({ step, detail }) => step?.action !== 'action' || !result.checks.some((check) => check.detail === detail),
-  );
+  return causesOf(result).filter(({ step }) => step === undefined || !repeatsCheck(step, result.checks));
+}
+
+/** Whether a step has not passed for a failure that a check reports too. */
+export function repeatsCheck(step: StepResult, checks: readonly CheckResult[]): boolean {
+  if (step.outcome === 'passed') return false;
+  const isSameAction = step.action === 'action' && checks.some(({ detail }) => detail === step.detail);
+  return isSameAction || followsFailedProbe(step, checks);
 }
 
 /** Says what the last `stale-primary` had left behind. A crash at its reset explains why no connection has followed. */

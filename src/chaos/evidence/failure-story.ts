@@ -25,7 +25,7 @@ import {
   sinceStart,
   spanOf,
 } from '../result/result.ts';
-import { aftermathLines, type Cause, causesOf } from './causes.ts';
+import { aftermathLines, type Cause, causesOf, repeatsCheck } from './causes.ts';
 
 export interface FailureStory {
   /** One short line. */
@@ -67,7 +67,10 @@ export function failureStory(result: ScenarioResult, check?: string): FailureSto
   const aftermaths = aftermathLines(cause, result).map((line) => `observed: ${line}`);
   const room = Math.max(1, Math.min(diskLinesMax, evidenceLinesMax - operations.length - members.length));
 
-  const others = failed.filter((other) => other !== cause && !isSameAction(other, cause)).map(otherLine);
+  const isRepetition = ({ step }: Cause) => step !== undefined && repeatsCheck(step, result.checks);
+  const others = failed
+    .filter((other) => other !== cause && !isSameAction(other, cause) && !isRepetition(other))
+    .map(otherLine);
   return {
     title: `${subjectOf(cause)} has failed`,
     operations,

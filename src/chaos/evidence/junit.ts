@@ -13,7 +13,7 @@ import {
   sinceStart,
 } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
-import { causeNotes, outputTitle, rerunCommand, rerunPlace } from './causes.ts';
+import { causeNotes, outputTitle, repeatsCheck, rerunCommand, rerunPlace } from './causes.ts';
 
 interface TestCase {
   /** Stays the same from run to run, so that CI systems can follow it. */
@@ -42,7 +42,8 @@ function suiteName({ name, file }: ScenarioResult, earlier: readonly ScenarioRes
 }
 
 function suiteXml(result: ScenarioResult, name: string, index: number): readonly string[] {
-  const cases = [...result.checks.map((check) => caseOfCheck(check, result)), ...casesOfSteps(result.steps)];
+  const steps = result.steps.filter((step) => !repeatsCheck(step, result.checks));
+  const cases = [...result.checks.map((check) => caseOfCheck(check, result)), ...casesOfSteps(steps)];
   const count = (outcome: Outcome) => cases.filter((testCase) => testCase.outcome === outcome).length;
   const { durationMs, startedAt, seed, etcd, file, output = [] } = result;
   // The schema of Ant's JUnit allows output only on a suite, and some readers take any child of a case for a failure.

@@ -8,7 +8,15 @@ import { leaderChanges } from '../../supervisor/observe/leader-timeline.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { type ScenarioResult, sinceStart } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
-import { type Cause, causeNotes, causesOf, excerptLines, outputTitle, rerunCommand, rerunPlace } from './causes.ts';
+import {
+  type Cause,
+  causeNotes,
+  distinctCausesOf,
+  excerptLines,
+  outputTitle,
+  rerunCommand,
+  rerunPlace,
+} from './causes.ts';
 import { warningsClause } from './headline.ts';
 import { hasCluster, leadershipText, type Story } from './story.ts';
 
@@ -26,7 +34,7 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
     ...(members.length === 0 ? [] : [`${counted(members.length, 'member')} (${etcd.program} ${etcd.version})`]),
     `seed ${seed}`,
   ];
-  const blamed = causesOf(result);
+  const blamed = distinctCausesOf(result);
   const excused = wrongAnswerLines(result.probes);
   const blocks = [
     `### ${marks[outcome]} ${inline(name)}: ${outcome}${warningsClause(result.qualifiers ?? [])}`,

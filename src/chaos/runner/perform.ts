@@ -87,6 +87,7 @@ export async function perform(
 ): Promise<Redacted<ScenarioResult> | 'retry' | null> {
   const { program, interrupted, redactor, viewer } = request;
   const startMs = clock.monotonicMs();
+  request.progress.start?.();
   const recording = await openRecording({
     file: recordingFileOf(request),
     observer: run.observer,

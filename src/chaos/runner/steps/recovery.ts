@@ -7,7 +7,7 @@ import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { isEtcd, isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import type { CheckReport } from '../../result/result.ts';
-import { settledAtMs } from '../../scenario/ending.ts';
+import { settledAtMs, settleMinMs } from '../../scenario/ending.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs, stabilityPollMs, stabilityTimeoutMs, uptimeMinMs } from '../crashes/crash-loop.ts';
@@ -63,6 +63,10 @@ async function watchRecovery(
   const leftMs = request.scenario.settleMs === 0 ? 0 : Math.max(settleLeftMs, missingUptimeMs(context));
   const isSettling = leftMs > 0 && applicationProcesses(context).length > 0;
   if (isSettling) {
+    if (request.scenario.settleMs === null && settleLeftMs > settleMinMs)
+      request.progress.say?.(
+        `watching the application for ${durationText(leftMs)}, because TCP may stay silent for as long as the cut has lasted (settle sets this time)`,
+      );
     request.progress.begin(`watch the application for another ${durationText(leftMs)}`, 0);
     await probes.settle(leftMs);
   }
