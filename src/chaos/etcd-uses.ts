@@ -6,7 +6,7 @@ import type { AwaitedEtcd } from './scenario/scenario.ts';
 import { groupsOf, peersIn, type Topology } from './topology.ts';
 
 /** The use of all instances of an entry. Which of them holds a lock, and which waits, differs from run to run. */
-export interface GroupUse extends Pick<EtcdUse, 'features' | 'ttls' | 'unreadable'> {
+export interface GroupUse extends Pick<EtcdUse, 'features' | 'ttls' | 'unreadable' | 'readAfterEvent'> {
   readonly group: string;
 }
 
@@ -23,6 +23,7 @@ export function groupUses(topology: Topology): readonly GroupUse[] {
       group,
       features: [...new Set(uses.flatMap(({ features }) => features))],
       ttls: [...new Set(uses.flatMap(({ ttls }) => ttls))].sort((a, b) => a - b),
+      readAfterEvent: uses.find(({ readAfterEvent }) => readAfterEvent)?.readAfterEvent,
       unreadable: uses.find(({ unreadable }) => unreadable)?.unreadable,
     };
   });

@@ -39,6 +39,7 @@ export const offline: FaultKind<OfflineCommand> = {
     format: ({ targets }) => targets,
     retarget: (command, replace) => ({ ...command, targets: command.targets.map(replace) }),
     samples: [[2, 'MEMBER', 'MEMBER is offline']],
+    leaves: ({ targets }) => ({ processes: targets, adjective: 'offline' }),
     plan,
   }),
   admit,

@@ -15,12 +15,14 @@ export function pathOf(probed: readonly string[], topology: Topology): ReadonlyS
 }
 
 export class Breadth {
-  readonly #verbs = new Set<string>();
+  /** The clusters of etcd that are called. The kill of a member is another way to fail than the kill of its client. */
+  etcds: readonly string[] = [];
+  readonly #kinds = new Set<string>();
   readonly #essentials = new Set<string>();
 
   /** Notes trials that run before all that `placesOf` gets. */
   cover(proposals: readonly Proposal<Move>[]): void {
-    for (const { trial } of proposals) for (const { choice } of faultsIn(trial)) this.#verbs.add(choice.verb);
+    for (const { trial } of proposals) for (const { choice } of faultsIn(trial)) this.#kinds.add(this.#kindOf(choice));
   }
 
   /** `singles` come likeliest first. `path` is null if the probes may depend on anything. */
@@ -32,8 +34,12 @@ export class Breadth {
       const choice = faultsIn(single.trial)[0]?.choice;
       if (required.includes(single)) return 'first fault of its kind';
       if (choice === undefined || (path !== null && !isOnPath(choice, path))) return 'fault off that path';
-      return take(this.#verbs, choice.verb) ? 'first fault of its kind' : 'fault on the path of the probes';
+      return take(this.#kinds, this.#kindOf(choice)) ? 'first fault of its kind' : 'fault on the path of the probes';
     });
+  }
+
+  #kindOf({ verb, aim }: FaultChoice): string {
+    return this.etcds.includes(aim.group) ? `${verb} on etcd` : verb;
   }
 }
 

@@ -30,8 +30,11 @@ export interface FaultChoice {
   readonly says: string;
   readonly rank: number;
   readonly harm: Harm;
-  /** `held` has a duration, `brief` is healed after its first hit, and `instant` needs no healing. */
-  readonly timing: 'held' | 'brief' | 'instant';
+  /**
+   * `held` has a duration, `brief` is healed after its first hit, and `instant` needs no healing. `armed` waits for a
+   * call, and then sets off a fault with a duration of its own.
+   */
+  readonly timing: 'held' | 'brief' | 'instant' | 'armed';
   readonly goesBackTo: string | null;
   /** The `sample` of a fault during which this one is also tried, with the same aim. */
   readonly behind?: string | undefined;
@@ -84,6 +87,7 @@ export const samples = {
   restore: 'restore',
   rotation: 'rotate-certificates',
   isolate: 'partition --isolate MEMBER',
+  offline: 'offline MEMBER',
   slowDisks: 'disk all --slow 300ms',
   cut: 'partition --link CALLER=SERVER',
   refuse: 'partition --link CALLER=SERVER --mode refuse',
@@ -173,21 +177,26 @@ function aliasesOf(terms: string, topology: Topology): readonly string[] {
   return [...byUser, byMember.replace(/\ball:\S+/, 'all')];
 }
 
-/** Returns the isolation of each member of etcd by its name. Only the essential trials of etcd's clients use these. */
-export function isolationsOf(choices: readonly FaultChoice[], { participants }: Topology): readonly FaultChoice[] {
+const onEachMember = {
+  [samples.isolate]: 'is cut off',
+  [samples.offline]: 'is offline',
+  [samples.pause]: 'is paused',
+} as const;
+
+/** Returns a fault on each member of etcd by its name. Only the essential trials of etcd's clients use these. */
+export function onEachMemberOf(
+  wanted: keyof typeof onEachMember,
+  choices: readonly FaultChoice[],
+  { participants }: Topology,
+): readonly FaultChoice[] {
   const members = participants.filter(isEtcd);
   return (members.length < 2 ? [] : members).flatMap((member) => {
     const [{ name }, group] = [member, groupOf(member)];
-    const byRole = choices.find(({ sample, aim }) => sample === samples.isolate && aim.group === group);
+    const byRole = choices.find(({ sample, aim }) => sample === wanted && aim.group === group);
     if (byRole === undefined) return [];
     const aim = { ...byRole.aim, process: name, names: [name, group] };
-    return {
-      ...byRole,
-      words: `partition --isolate ${shellWord(name)}`,
-      says: `${name} is cut off`,
-      aliases: [],
-      aim,
-    };
+    const words = wanted.replace(processWord, () => shellWord(name));
+    return { ...byRole, words, says: `${name} ${onEachMember[wanted]}`, aliases: [], aim };
   });
 }
 

@@ -26,7 +26,7 @@ export function etcdQualifiers(
       .filter(hadNoEvent)
       .map(
         ({ trial }) =>
-          `no watched key changed during "${trialWords(trial)}", so a missed event goes unnoticed: add a process or a probe that writes one`,
+          `no watched key changed during "${trialWords(trial)}", so a missed event goes unnoticed: add a probe with put`,
       ),
   ]);
   return [...compactionBlockers(scenario, entries), ...caveats];
@@ -51,6 +51,30 @@ function ttlCaveat({ group, ttls, unreadable }: GroupUse, holdMs: number | null)
   }
   if (holdMs === null ? ttl <= ttlLimits.longest : 1_000 * ttl + expiryDelayMs <= holdMs) return null;
   return `the TTL of ${group}'s lease, ${ttl} s, is too long to try: shorten it, or set explore: { hold: ${leaseOutageMs(1_000 * ttl) / 1_000}s }`;
+}
+
+/** A probe that allows less time than it takes for a lease to expire. */
+interface ShortLimit {
+  readonly probe: string;
+  readonly limitMs: number;
+  /** The entry that holds the lease. */
+  readonly group: string;
+  readonly ttlMs: number;
+}
+
+export function shortLimits({ probes }: Scenario, topology: Topology): readonly ShortLimit[] {
+  return groupUses(topology).flatMap(({ group, ttls }) => {
+    const ttlMs = 1_000 * (ttls.at(-1) ?? 0);
+    return probes.flatMap((probe) => {
+      const limitMs = probe.type === 'polled' ? probe.limits.outageMs : null;
+      return limitMs !== null && limitMs <= ttlMs ? { probe: probe.name, limitMs, group, ttlMs } : [];
+    });
+  });
+}
+
+export function shortLimitText({ probe, limitMs, group, ttlMs }: ShortLimit): string {
+  const enough = formatMs(ttlMs + expiryDelayMs + limitMs);
+  return `${probe} allows an outage of ${durationText(limitMs)}, but ${group}'s lease has a TTL of ${durationText(ttlMs)}. If a failover waits for that lease, it cannot be in time: shorten the TTL, or set outage: ${enough}`;
 }
 
 function hadNoEvent({ trial, outcome, checks }: FaultEntry): boolean {

@@ -1,12 +1,14 @@
 /** Derives the essential trials of etcd's clients from how they use it. Pure. */
 import { listed } from '../../../base/english.ts';
+import { shellWord } from '../../../base/shell-word.ts';
 import { scratchKeys } from '../../../faults/model/etcd-use.ts';
+import { formatMs } from '../../../faults/model/words.ts';
 import { isEtcd } from '../../../supervisor/participant.ts';
 import { type GroupUse, groupUses, mayHoldLease, mayUse } from '../../etcd-uses.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { holdOf } from '../../search/timing.ts';
-import { groupsOf, type Topology } from '../../topology.ts';
-import { type FaultChoice, isOnLeader, samples } from './choices.ts';
+import { groupsOf, peersIn, type Topology } from '../../topology.ts';
+import { type FaultChoice, isOnLeader, onEachMemberOf, samples } from './choices.ts';
 import { type EssentialTrial, type SingleFault, singleFault } from './move.ts';
 import { shortMs } from './singles.ts';
 
@@ -21,12 +23,20 @@ const stalenessMs = 4_000;
 /** The most instances that one trial cuts off in turn. */
 const turnsMax = 3;
 
-/** `allowed` are the faults that the search may inject, and `isolations` those that isolate a member by name. */
+/** The faults that the search may inject. */
+interface EtcdFaults {
+  readonly allowed: readonly FaultChoice[];
+  /** For each member by name: its cut from its peers, and the fault that makes it silent for its clients too. */
+  readonly isolations: readonly FaultChoice[];
+  readonly silences: readonly FaultChoice[];
+  readonly failedReads: readonly FaultChoice[];
+}
+
+/** Returns the trials in their order: each way to fail once, and then the long variants that wait for a lease. */
 export function etcdTrials(
   scenario: Scenario,
   topology: Topology,
-  allowed: readonly FaultChoice[],
-  isolations: readonly FaultChoice[],
+  { allowed, isolations, silences, failedReads }: EtcdFaults,
 ): readonly EssentialTrial[] {
   const uses = groupUses(topology);
   if (uses.length === 0) return [];
@@ -65,20 +75,82 @@ export function etcdTrials(
       // A member replays the logins since its last commit, which makes their tokens valid again.
       ...(uses.some((use) => mayUse(use, 'login')) && { before: { key, compacts: false } }),
     }),
-    ...trialOf('an outage of etcd that outlasts the leases', holders.length > 0 ? onEtcd(samples.killAll) : [], {
-      ms: ownMs ?? leaseOutageMs(triedTtlMs(holders)),
-      // A restart gives each lease its whole TTL again, so an abandoned lease expires only then.
-      afterMs: triedTtlMs(holders, ownMs) + expiryDelayMs,
-    }),
-    ...uses.flatMap(cutsOf),
     // A client may choose another member in each run, so only one stack with all isolations is certain to meet it.
     ...trialOf('the isolation of each member', isolations, {
       ms: ownMs ?? holdMs + (watches ? stalenessMs : 0),
       actions,
       ...(watches && { before: compaction }),
     }),
+    ...trialOf('the silence of each member', silences, { ms: holdMs, actions }),
     ...trialOf("the loss of etcd's leader", onEtcd(samples.kill).filter(isOnLeader), { ms: holdMs, actions }),
+    ...failedReads.flatMap((choice) =>
+      trialOf(`a failed read of ${choice.aim.process} after an event`, [choice], { ms: holdMs }),
+    ),
+    ...uses.flatMap(cutsOf),
+    ...trialOf('an outage of etcd that outlasts the leases', holders.length > 0 ? onEtcd(samples.killAll) : [], {
+      ms: ownMs ?? leaseOutageMs(triedTtlMs(holders)),
+      // A restart gives each lease its whole TTL again, so an abandoned lease expires only then.
+      afterMs: triedTtlMs(holders, ownMs) + expiryDelayMs,
+    }),
   ];
+}
+
+/**
+ * Returns a fault for each entry that reads after a watch event: its link closes just before such a read, for longer
+ * than a client would retry it. Only a probe with `put` notices the missed change, because it writes no further one.
+ */
+export function failedReadsOf(
+  scenario: Scenario,
+  topology: Topology,
+  allowed: readonly FaultChoice[],
+): readonly FaultChoice[] {
+  if (!scenario.probes.some((probe) => probe.type === 'polled' && probe.put !== undefined)) return [];
+  const etcds = groupsOf(topology.participants.filter(isEtcd));
+  return groupUses(topology).flatMap(({ group, readAfterEvent }) => {
+    const cut = allowed.find(
+      ({ sample, aim }) =>
+        sample === samples.refuse && aim.isMain && etcds.includes(aim.group) && aim.neighbours.includes(group),
+    );
+    if (cut === undefined || readAfterEvent === undefined) return [];
+    const { process, group: etcd } = cut.aim;
+    const before = `${cut.words} --for ${formatMs(holdOf(scenario))}`;
+    const words = ['call', '--link', `${process}>${etcd}`, '--match', readAfterEvent, '--before', before];
+    const says = `${process}'s read after a watch event fails`;
+    return {
+      ...cut,
+      verb: 'call',
+      words: words.map(shellWord).join(' '),
+      sample: '',
+      says,
+      timing: 'armed',
+      aliases: [],
+    };
+  });
+}
+
+/**
+ * Returns a fault for each entry whose instances take leases: one instance goes offline together with a member, as if
+ * they shared a machine. The probes would be excused by the loss of their own instance, so it is another one.
+ */
+export function machineLossesOf(
+  scenario: Scenario,
+  topology: Topology,
+  allowed: readonly FaultChoice[],
+  probed: readonly string[],
+): readonly SingleFault[] {
+  const [member] = onEachMemberOf(samples.offline, allowed, topology);
+  return groupUses(topology).flatMap((use) => {
+    const instances = peersIn(topology, use.group).map(({ name }) => name);
+    const instance = instances.find((name) => !probed.includes(name));
+    if (member === undefined || instance === undefined || instances.length < 2 || !mayHoldLease(use)) return [];
+    const choice = {
+      ...member,
+      words: `${member.words} ${shellWord(instance)}`,
+      says: `${member.aim.process} and ${instance} are offline`,
+      aim: { ...member.aim, names: [...member.aim.names, instance, use.group] },
+    };
+    return singleFault(choice, scenario.explore.holdMs ?? triedTtlMs([use]) + holdOf(scenario));
+  });
 }
 
 function trialOf(

@@ -8,7 +8,8 @@ import type { Scenario } from '../../scenario/scenario.ts';
 import type { Failure, FailureText } from '../../search/phase.ts';
 import { calledBy, groupsOf, peersIn } from '../../topology.ts';
 import { samples } from './choices.ts';
-import { injectedIn } from './injected.ts';
+import { shortLimits, shortLimitText } from './etcd-caveats.ts';
+import { injectedIn, neededIn } from './injected.ts';
 import { type ElectionSequence, faultsIn, type Move, sequencesIn, type Trial } from './move.ts';
 import { replicationHint } from './replication.ts';
 import { isPermanent, takesBackData, trialSentence } from './trial.ts';
@@ -32,10 +33,11 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
   if (sequence !== undefined) return sequenceText(failed, sequence, trial, scenario);
   return {
     name: symptom.subject,
-    title: `${symptom.says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`,
+    title: `${symptom.says} ${trialSentence(neededIn(failed))}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`,
     hint:
       disasterHint(trial) ??
       lostWritesHint(trial, failed, scenario) ??
+      leaseHint(failed, scenario) ??
       scratchHint(failed) ??
       silenceHint(failed) ??
       needsHint(failed, scenario) ??
@@ -121,6 +123,22 @@ function followsRestart({ symptom: { code, when }, ran: { result, symptoms } }: 
     const kind = faultKinds.find((one) => one.type === type);
     return kind?.ends !== undefined && (kind.lasts ? toMs : fromMs) <= failedMs;
   });
+}
+
+/** A lease outlives a holder that is gone or cut off, and a restart of all members renews it. */
+function leaseHint(failed: Failed, scenario: Scenario): string | undefined {
+  const { symptom, ran } = failed;
+  const { topology, probes } = ran.result;
+  if (topology === undefined || symptom.type !== 'outage') return undefined;
+  const endMs = probes?.find(({ name }) => name === symptom.subject)?.bad.at(-1)?.toMs ?? 0;
+  const downMs = endMs - (symptom.when?.fromMs ?? endMs);
+  const limit = shortLimits(scenario, topology).find(({ probe, group, limitMs, ttlMs }) => {
+    const hitsHolder = faultsIn(neededIn(failed)).some(
+      ({ choice }) => choice.aim.names.includes(group) || choice.sample === samples.killAll,
+    );
+    return probe === symptom.subject && hitsHolder && downMs <= ttlMs + limitMs;
+  });
+  return limit && shortLimitText(limit);
 }
 
 /** The search chooses its key by the ranges of earlier runs, and a process may open a wider range later. */

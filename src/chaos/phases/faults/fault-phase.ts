@@ -6,7 +6,6 @@ import { groupUses } from '../../etcd-uses.ts';
 import { operationsPattern, type Scenario } from '../../scenario/scenario.ts';
 import type { Ran, Script } from '../../search/lab.ts';
 import type { BatchPhase, Limits, Proposal, Queue, Shrinking, Suspects, Wording } from '../../search/phase.ts';
-import { learnedText } from '../../search/result.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import type { Shard, Terms } from '../../search/selection.ts';
 import type { Symptom } from '../../search/symptom.ts';
@@ -19,15 +18,15 @@ import {
   choicesOf,
   type ExclusionsOf,
   type FaultChoice,
-  isolationsOf,
   leftOutByUser,
+  onEachMemberOf,
   samples,
   termsOf,
 } from './choices.ts';
 import { ClusterPlan } from './cluster-plan.ts';
 import { withRepeatedPowerFailure } from './cluster-trials.ts';
 import { etcdQualifiers, slowReconnects } from './etcd-caveats.ts';
-import { etcdTrials } from './etcd-trials.ts';
+import { etcdTrials, failedReadsOf, machineLossesOf } from './etcd-trials.ts';
 import { injectedIn } from './injected.ts';
 import { type EssentialTrial, faultsIn, type Move, sequencesIn, singleFault, type Trial } from './move.ts';
 import { operationsOf } from './operations.ts';
@@ -87,7 +86,7 @@ export class FaultPhase implements BatchPhase<Move> {
     this.#options = options;
     this.#clusters = new ClusterPlan(options.scenario, options.exclusionsOf, options.random, options.sequences);
     this.shrinking = faultShrinking(this.#knownFaults);
-    this.wording = faultWording(options.scenario, options.shard, () => learnedText(this.#topology));
+    this.wording = faultWording(options.scenario, options.shard, () => this.#topology);
     this.#batching = { holdMs: holdOf(options.scenario), sharesClusters: !judgesInTheEnd(options.scenario) };
   }
 
@@ -95,9 +94,14 @@ export class FaultPhase implements BatchPhase<Move> {
     return (await this.#newTrials(topology)).map((proposal) => this.#withPriority(proposal));
   }
 
-  /** Beside an application, only the sequences precede the trials of the application's actions. */
+  /**
+   * Beside an application, only the sequences precede the trials of the application's actions. Without actions, a client
+   * of etcd meets each way to fail before the search shrinks a finding.
+   */
   #withPriority(proposal: Proposal<Move>): Proposal<Move> {
-    const isEarly = comesEarly(proposal) && (this.#options.testsOnlyRaft || isPlainSequence(proposal.trial));
+    const { testsOnlyRaft, scenario } = this.#options;
+    const isBroad = testsOnlyRaft || (scenario.actions.length === 0 && groupUses(this.#topology).length > 0);
+    const isEarly = comesEarly(proposal) && (isBroad || isPlainSequence(proposal.trial));
     return isEarly ? { ...proposal, priority: 'early' } : proposal;
   }
 
@@ -137,6 +141,7 @@ export class FaultPhase implements BatchPhase<Move> {
       return place === undefined ? [] : { ...single, rank: rankOf(place) };
     });
     const others = added.filter(({ trial }) => !disasters.some((disaster) => disaster.trial === trial));
+    this.#breadth.etcds = roles.etcds;
     this.#breadth.cover([
       ...essentials,
       ...operations,
@@ -146,6 +151,7 @@ export class FaultPhase implements BatchPhase<Move> {
     const places = this.#breadth.placesOf(others, this.#options.mayProbeAnything ? null : pathOf(probed, topology));
     return [
       ...essentials,
+      ...(await this.#machineLosses(topology)),
       ...operations,
       ...disasters,
       ...ofClusters,
@@ -168,10 +174,28 @@ export class FaultPhase implements BatchPhase<Move> {
 
   async #etcdTrials(topology: Topology): Promise<readonly EssentialTrial[]> {
     if (groupUses(topology).length === 0) return [];
-    const isolations = isolationsOf([...this.#knownFaults.values()], topology);
-    const exclusions = await this.#options.exclusionsOf(isolations);
-    const allowed = isolations.filter((choice) => !exclusions.has(choice));
-    return etcdTrials(this.#options.scenario, topology, this.#allowed, allowed);
+    const known = [...this.#knownFaults.values()];
+    const isolations = await this.#allowedAmong(onEachMemberOf(samples.isolate, known, topology));
+    const offline = await this.#allowedAmong(onEachMemberOf(samples.offline, known, topology));
+    // A paused member is silent too, also for clients that bypass the relay.
+    const silences =
+      offline.length > 0 ? offline : await this.#allowedAmong(onEachMemberOf(samples.pause, known, topology));
+    const failedReads = await this.#allowedAmong(failedReadsOf(this.#options.scenario, topology, this.#allowed));
+    return etcdTrials(this.#options.scenario, topology, { allowed: this.#allowed, isolations, silences, failedReads });
+  }
+
+  async #allowedAmong(choices: readonly FaultChoice[]): Promise<readonly FaultChoice[]> {
+    const exclusions = await this.#options.exclusionsOf(choices);
+    return choices.filter((choice) => !exclusions.has(choice));
+  }
+
+  /** Resolves to a trial for each entry whose instances share a lease: one of them is gone with a member. */
+  async #machineLosses(topology: Topology): Promise<readonly Proposal<Move>[]> {
+    const { scenario, probed } = this.#options;
+    const losses = machineLossesOf(scenario, topology, this.#allowed, probed);
+    const allowed = await this.#allowedAmong(losses.map(({ choice }) => choice));
+    const trials = losses.flatMap((fault) => (allowed.includes(fault.choice) ? [[fault]] : []));
+    return this.#takeNew(trials, 'single', rankOf('loss of a machine'));
   }
 
   /** Resolves to the trial of routine operations, once the application has been seen to use etcd. */
@@ -359,6 +383,8 @@ export class FaultPhase implements BatchPhase<Move> {
   mostlyWaits(entry: FaultEntry): boolean {
     if (sequencesIn(entry.trial).some(({ cluster }) => this.#clusters.paceOf(cluster)?.isSlow)) return true;
     const place = placeOf(entry);
+    const waitsForLease = faultsIn(entry.trial).some(({ ms }) => ms > 2 * this.#batching.holdMs);
+    if (place === 'essential for clients of etcd' || place === 'loss of a machine') return waitsForLease;
     return place === 'routine operations' || place === 'restore' || place === 'rotation of certificates';
   }
 

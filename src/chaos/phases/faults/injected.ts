@@ -1,7 +1,7 @@
 /** Finds out how far a run has got in its trial, which ends at the first violation. Pure. */
 import type { Failure } from '../../search/phase.ts';
 import { decidedMs, type Symptom } from '../../search/symptom.ts';
-import { faultsIn, type Move, type SingleFault, type Trial } from './move.ts';
+import { faultsIn, type Move, type SingleFault, type Trial, withoutCompaction } from './move.ts';
 import { unrolled } from './trial.ts';
 
 /**
@@ -32,6 +32,25 @@ export function injectedIn({
   });
   const matches = beginnings.filter((beginning) => ` ${verbs}`.endsWith(` ${beginning.verbs}`));
   return matches.at(-1)?.faults ?? trial;
+}
+
+/**
+ * Returns the injected faults that a failure is known to need. The probes had recovered from each earlier fault, so an
+ * outage needs those only if shrinking has kept them. The same goes for a compaction.
+ */
+export function neededIn(failure: Failure<Move>): Trial {
+  const injected = injectedIn(failure);
+  const { symptom, isRepeated, trial } = failure;
+  if (injected.some(({ type }) => type !== 'fault')) return injected;
+  const faults = faultsIn(injected).map((fault) => (isRepeated ? fault : withoutCompaction(fault)));
+  const isShrunk = isRepeated && trial.length > 1;
+  if (isShrunk || (symptom.type !== 'outage' && symptom.type !== 'recovery')) return faults;
+  return faults.slice(
+    Math.max(
+      0,
+      faults.findLastIndex(({ overlapsPrevious }) => !overlapsPrevious),
+    ),
+  );
 }
 
 /** Returns the verbs of the faults that the steps of a trial inject, in order. */

@@ -14,7 +14,8 @@ import { triesOnlyCalls } from '../../search/selection.ts';
 import { holdOf } from '../../search/timing.ts';
 import { testedClusters, testsOnlyRaft } from '../../tested-clusters.ts';
 import { groupsOf } from '../../topology.ts';
-import { choicesOf, isolationsOf } from './choices.ts';
+import { choicesOf, onEachMemberOf, samples } from './choices.ts';
+import { failedReadsOf } from './etcd-trials.ts';
 import { exclusionsOf, patternComplaints } from './exclusions.ts';
 import { FaultPhase } from './fault-phase.ts';
 import { sharedRemovals } from './membership-sequences.ts';
@@ -28,7 +29,11 @@ export const faultKind: PhaseKind = {
     const choices = choicesOf(topology);
     const { scenario } = request.subject;
     const operations = () => operationsOf(topology, baseline.result.etcd.version, holdOf(scenario)).choices;
-    const ofEtcd = groupUses(topology).length > 0 ? [...isolationsOf(choices, topology), ...operations()] : [];
+    const essentials = () => [
+      ...[samples.isolate, samples.offline, samples.pause].flatMap((one) => onEachMemberOf(one, choices, topology)),
+      ...failedReadsOf(scenario, topology, choices),
+    ];
+    const ofEtcd = groupUses(topology).length > 0 ? [...essentials(), ...operations()] : [];
     const ofStorms = testedClusters(topology).flatMap((cluster) => [...stormParts(cluster, topology).values()].flat());
     const ofSequences = testedClusters(topology)
       .filter(({ members }) => isRaft(members))

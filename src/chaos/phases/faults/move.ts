@@ -137,6 +137,11 @@ export function singleFault(choice: FaultChoice, ms: number, variant: Partial<Si
   return { type: 'fault', choice, ms, overlapsPrevious: false, ...variant };
 }
 
+/** Returns the same fault if nothing is compacted during it. */
+export function withoutCompaction(fault: SingleFault): SingleFault {
+  return fault.meanwhile?.compacts ? { ...fault, meanwhile: { ...fault.meanwhile, compacts: false } } : fault;
+}
+
 export function faultsIn(trial: Trial): readonly SingleFault[] {
   return trial.filter((move) => move.type === 'fault');
 }

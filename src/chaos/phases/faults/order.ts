@@ -9,6 +9,8 @@ const order = [
   // Essential trials
   'essential for clients of etcd',
   'essential for a cluster',
+  // A member of etcd, and the holder of a lease
+  'loss of a machine',
   // What operators do to etcd
   'routine operations',
   'restore',

@@ -3,7 +3,7 @@
 import type { Shrinking } from '../../search/phase.ts';
 import { crashWords, type Symptom } from '../../search/symptom.ts';
 import { type FaultChoice, samples } from './choices.ts';
-import { faultsIn, type Move, type Trial } from './move.ts';
+import { faultsIn, type Move, type Trial, withoutCompaction } from './move.ts';
 import { shortMs } from './singles.ts';
 import { groupsHitBy, isPermanent, isPlain, isTimed, takesBackData } from './trial.ts';
 
@@ -33,12 +33,12 @@ export function faultShrinking(known: ReadonlyMap<string, FaultChoice>): Shrinki
       return trial.flatMap((move, at) => (keeps(at) ? (keeps(at - 1) ? move : alone(move)) : []));
     },
 
-    /** A power failure is blamed only if a plain kill does not fail alike. */
+    /** A power failure or a compaction is blamed only if the trial does not fail alike without it. */
     plainer(trial: Trial): readonly Trial[] {
       const plain = trial.map((fault) => {
         if (fault.type !== 'fault') return fault;
         const choice = known.get(fault.choice.words.replace(/ --lose-unsynced$/, ''));
-        return choice === undefined || choice === fault.choice ? fault : { ...fault, choice };
+        return choice === undefined || choice === fault.choice ? withoutCompaction(fault) : { ...fault, choice };
       });
       return plain.some((fault, at) => fault !== trial[at]) ? [plain] : [];
     },

@@ -52,6 +52,7 @@ function faultSteps(fault: SingleFault, trial: Trial, at: number): readonly Writ
       ...(staysDown && { heal: 'false' }),
     },
     ...actions.map((action) => ({ action })),
+    ...(timing === 'armed' ? [{ wait: 'healed', within: formatMs(ms + recoveredWithinMs) }] : []),
     ...(meanwhile === undefined ? [] : [half, ...changeSteps(meanwhile), half]),
     ...(timing === 'brief' || meanwhile !== undefined ? [{ fault: 'heal --all' }] : []),
     ...(afterMs === undefined
@@ -212,7 +213,8 @@ function moveMs(move: Move): number {
       (move.type === 'storm' ? stormMs(move) + endingMs(move.ending, move.failoverMs()) : sequenceMs(move)) + recoveryMs
     );
   const { choice, ms, afterMs = 0, idleMs = 0, times = 1, failoverMaxMs, afterCut } = move;
-  const faultMs = (isTimed(move) ? ms : 0) + (failoverMaxMs === undefined ? 0 : failoverGuessMs);
+  const faultMs =
+    (isTimed(move) || choice.timing === 'armed' ? ms : 0) + (failoverMaxMs === undefined ? 0 : failoverGuessMs);
   return (
     (afterCut ? replicationCutMs : 0) + faultMs + (choice.operation?.ms ?? 0) + afterMs + idleMs + times * recoveryMs
   );

@@ -4,10 +4,12 @@ import type { Scenario } from '../../scenario/scenario.ts';
 import { crashFix } from '../../search/fix.ts';
 import { cutOffSentences, hasRun, inconclusiveClause } from '../../search/ledger.ts';
 import type { Wording } from '../../search/phase.ts';
-import type { TrialResult } from '../../search/result.ts';
+import { learnedText, type TrialResult } from '../../search/result.ts';
 import type { Shard } from '../../search/selection.ts';
+import type { Topology } from '../../topology.ts';
 import type { FaultEntry } from './batches.ts';
 import type { Aim } from './choices.ts';
+import { shortLimits, shortLimitText } from './etcd-caveats.ts';
 import { failureText } from './failure-text.ts';
 import { injectedIn } from './injected.ts';
 import { type Move, sequencesIn, type Trial } from './move.ts';
@@ -16,8 +18,9 @@ import { sequenceVerbs } from './sequence-steps.ts';
 import { isOperations, takesBackData, trialSentence, trialWords, unrolled } from './trial.ts';
 import { isVaried } from './variations.ts';
 
-/** `learned` describes the application as known so far. */
-export function faultWording(scenario: Scenario, shard: Shard | undefined, learned: () => string): Wording<Move> {
+/** `topology` returns the application as known so far. */
+export function faultWording(scenario: Scenario, shard: Shard | undefined, topology: () => Topology): Wording<Move> {
+  const announced = new Set<string>();
   return {
     name: 'a single fault',
     progress: progressText,
@@ -39,7 +42,12 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
       const operations = countOf('trial of routine operations') === 0 ? [] : ['The routine operations'];
       const faults = `${counted(countOf('single fault'), 'single fault')} and ${counted(countOf('pair'), 'pair')}`;
       const counts = added.length === 0 ? 'No new faults' : [...operations, ...first, faults].join(', ');
-      return [`${learned()}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`];
+      const notes = shortLimits(scenario, topology())
+        .map(shortLimitText)
+        .filter((note) => !announced.has(note));
+      for (const note of notes) announced.add(note);
+      const planned = `${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`;
+      return [`${learnedText(topology())}.  ${planned}`, ...notes];
     },
   };
 }

@@ -27,22 +27,52 @@ async function planned(use: Partial<EtcdUse>, text = 'load: false') {
   return { phase, ledger, topology, urgent, caveats, words: urgent.map(({ trial }) => trialWords(trial)) };
 }
 
+const silences = [1, 2, 3].map((at) => `offline etcd${at} --for 6s`).join(', then ');
+const onMembers = [silences, 'kill leader --for 6s'];
+
 it.each<[Partial<EtcdUse>, readonly string[]]>([
-  [{}, ['kill all --for 1s', isolations('6s')]],
-  [{ features: ['login'] }, ['write, then kill all --for 1s', isolations('6s')]],
+  [{}, ['kill all --for 1s', isolations('6s'), ...onMembers]],
+  [{ features: ['login'] }, ['write, then kill all --for 1s', isolations('6s'), ...onMembers]],
   [
     { features: ['renewal'], ttls: [5] },
-    ['kill all --for 1s', 'kill all --for 15s, then wait 7s', `${cut} 15s`, isolations('6s')],
+    ['kill all --for 1s', isolations('6s'), ...onMembers, `${cut} 15s`, 'kill all --for 15s, then wait 7s'],
   ],
   [
-    { features: ['watch'] },
-    ['kill all --for 1s', `${cut} 6s, meanwhile write and compact`, `write and compact, then ${isolations('10s')}`],
+    { features: ['watch'], readAfterEvent: 'Txn' },
+    [
+      'kill all --for 1s',
+      `write and compact, then ${isolations('10s')}`,
+      ...onMembers,
+      `${cut} 6s, meanwhile write and compact`,
+    ],
   ],
 ])('derives the essential trials from the use %j', async (use, expected) => {
   const { words, caveats, urgent } = await planned(use);
-  expect({ words, caveats }).toEqual({ words: [...expected, 'kill leader --for 6s'], caveats: [] });
+  expect({ words, caveats }).toEqual({ words: expected, caveats: [] });
   for (const { trial } of urgent)
     expect(stepsOf(trial).filter(({ wait }) => wait === 'recovered')).toHaveLength(recoveriesOf(trial));
+});
+
+it('fails the read after an event if a probe would notice the missed change', async () => {
+  const text = 'probes: { fresh: { put: colour, exec: cat colour, outage: 3s } }';
+  const { words } = await planned({ features: ['watch'], readAfterEvent: 'Txn' }, text);
+  expect(words).toContain(`call --link 'web>etcd' --match Txn --before '${cut} 6s'`);
+});
+
+it('says before the trials, and only once, that a limit is below a TTL', async () => {
+  const { phase } = await planned({ ttls: [15] }, 'probes: { save: { exec: save, outage: 10s } }');
+  expect([phase.wording.announce([]).slice(1), phase.wording.announce([]).slice(1)]).toEqual([
+    [expect.stringMatching(/^save allows an outage of 10 s, but web's lease has a TTL of 15 s\..*outage: 27s$/)],
+    [],
+  ]);
+});
+
+it('tries each way to fail, on etcd and on its client, before it shrinks a finding', async () => {
+  const proposals = await faultPhaseOf(scenarioOf('load: false')).propose({ ...shop, etcdUses: [etcdUse('web')] });
+  const early = proposals.filter(({ priority }) => priority === 'early');
+  expect(early.map(({ trial }) => trialWords(trial))).toEqual(
+    expect.arrayContaining([expect.stringMatching(/^pause used-by:web/), expect.stringMatching(/^pause (?!used-by)/)]),
+  );
 });
 
 it('starts each essential trial on its own stack, without waiting for another', async () => {
