@@ -38,12 +38,26 @@ export function* probeComplaints(name: string, raw: RawProbe): Generator<Complai
     if (raw[key] !== undefined) yield about(key, `${key} does not apply to ${kind}`);
   if (raw.invariant !== undefined && (raw.http ?? raw.command ?? raw.exec) === undefined)
     yield about('invariant', `invariant applies only to http and command, not to ${kind}`);
+  yield* putMistakes(raw, kind).map(([key, message]) => about(key, message));
   for (const key of ['every', 'interval', 'timeout'] as const)
     if (raw[key] !== undefined && durationMs(raw[key]) < timingMinMs)
       yield about(key, `${key} must be at least ${timingMinMs}ms`);
   const { latency } = limitsOf(raw);
   if (latency !== null && raw.timeout !== undefined && durationMs(raw.timeout) <= latency.ms)
     yield about('timeout', 'timeout must be longer than latency, or no answer could be too slow');
+}
+
+function* putMistakes(raw: RawProbe, kind: string): Generator<readonly [key: string, message: string]> {
+  if (raw.put === undefined) {
+    if (raw.value !== undefined) yield ['value', 'value needs put, which names its key'];
+    return;
+  }
+  if ((raw.http ?? raw.command ?? raw.exec) === undefined)
+    yield ['put', `put needs http or exec, because ${kind} cannot show a value`];
+  if (raw.put.includes('$CLUSTERCTL_')) yield ['put', 'put is a fixed key: write $CLUSTERCTL_ACTION_ID into value'];
+  if (raw.invariant !== undefined) yield ['invariant', 'invariant does not apply to put, whose check may lag'];
+  if (raw.value !== undefined && !/\$\{?CLUSTERCTL_ACTION_ID\b/.test(raw.value))
+    yield ['value', 'value must contain $CLUSTERCTL_ACTION_ID, or the key would never change'];
 }
 
 /** Refuses `never: /panic/`. The slashes cannot be stripped, because `/admin/` may mean a path. */
@@ -81,6 +95,7 @@ export function probeOf(name: string, raw: RawProbe): Probe {
     type: 'polled',
     name,
     check,
+    ...(raw.put !== undefined && { put: { key: raw.put, value: raw.value ?? '$CLUSTERCTL_ACTION_ID' } }),
     ...(raw.status !== undefined && { hasStatus: true }),
     everyMs: timing.intervalMs ?? defaults.everyMs,
     timeoutMs: timing.timeoutMs ?? Math.max(defaults.timeoutMs, 2 * (limits.latency?.ms ?? 0)),

@@ -71,7 +71,7 @@ export function referenceComplaints(scenario: Scenario, scope: Scope): readonly 
       ['run', 'ready'],
       scope,
     ),
-    ...scenario.probes.flatMap((probe) => probeReferences(probe, scope)),
+    ...scenario.probes.flatMap((probe) => [...probeReferences(probe, scope), ...putReferences(probe, scope)]),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
     ...stepReferences(splitAtInventoryChange(scenario)[0], run.participants, scenario.load),
     ...checksIn(scenario).flatMap((located) => checkComplaints(located, run)),
@@ -143,6 +143,14 @@ function probeReferences(probe: Probe, run: Scope): readonly Complaint[] {
   if (logged.some(({ name, etcd }) => isInstanceOf(name, process) || etcd?.name === process)) return [];
   const hint = `there are ${logged.map(({ name }) => name).join(', ')}`;
   return [{ path: [...path, 'in'], target: 'value', message: `there is no process ${process}`, hint }];
+}
+
+function putReferences(probe: Probe, run: Scope): readonly Complaint[] {
+  if (probe.type !== 'polled' || probe.put === undefined) return [];
+  const path = ['probes', probe.name];
+  if (run.participants.some(isEtcd)) return unknownVariables(probe.put.value, [...path, 'value'], withAttemptId(run));
+  const hint = 'add `etcd: etcd` to the Procfile, or set cluster.members';
+  return [{ path: [...path, 'put'], target: 'key', message: 'put writes to etcd, but the run has no member', hint }];
 }
 
 function* actionComplaints({ actions, setup, steps }: Scenario, run: Scope): Generator<Complaint> {

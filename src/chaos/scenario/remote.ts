@@ -9,7 +9,8 @@ import type { Scenario, StepExpectations } from './scenario.ts';
 
 export interface RemoteRun {
   readonly commands: FaultCommands;
-  readonly mayWrite: boolean;
+  /** Null if no key may be written. */
+  readonly writePrefix: string | null;
   /** The names of the processes and entries beside the cluster, which take faults as usual. */
   readonly local: readonly string[];
 }
@@ -18,7 +19,7 @@ const allowWrites = 'allow that with cluster.writePrefix or --write-prefix';
 
 export function* remoteComplaints(scenario: Scenario, run: RemoteRun): Generator<Complaint> {
   const { load, setup, steps, expect } = scenario;
-  if (load.type === 'plan' && !run.mayWrite) {
+  if (load.type === 'plan' && run.writePrefix === null) {
     const message = `the ${load.isDefault ? 'default ' : ''}load would write to a remote cluster`;
     yield {
       path: [load.isDefault ? 'steps' : 'load'],
@@ -30,6 +31,13 @@ export function* remoteComplaints(scenario: Scenario, run: RemoteRun): Generator
   if (load.type === 'plan' && load.plan.compactions > 0) {
     const message = 'load.compactions: not allowed on a remote cluster, because it discards the history of all keys';
     yield { path: ['load', 'compactions'], target: 'key', message, hint: 'leave it out' };
+  }
+  for (const probe of scenario.probes) {
+    if (probe.type !== 'polled' || probe.put === undefined) continue;
+    if (run.writePrefix !== null && probe.put.key.startsWith(run.writePrefix)) continue;
+    const hint = run.writePrefix === null ? allowWrites : `choose a key that begins with ${run.writePrefix}`;
+    const message = 'put: this would write to a remote cluster';
+    yield { path: ['probes', probe.name, 'put'], target: 'value', message, hint };
   }
   for (const { action, path, expect } of allSteps([...setup, ...steps])) {
     yield* writeComplaints(expect, [...path, 'expect'], run);
@@ -49,9 +57,10 @@ export function targetsIn({ setup, steps }: Scenario): readonly string[] {
   );
 }
 
-function* writeComplaints(expect: StepExpectations, path: YamlPath, { mayWrite }: RemoteRun): Generator<Complaint> {
+function* writeComplaints(expect: StepExpectations, path: YamlPath, { writePrefix }: RemoteRun): Generator<Complaint> {
   for (const side of ['majority', 'minority'] as const) {
     const message = `${side}: this would write to a remote cluster`;
-    if (expect[side] !== null && !mayWrite) yield { path: [...path, side], target: 'key', message, hint: allowWrites };
+    if (expect[side] !== null && writePrefix === null)
+      yield { path: [...path, side], target: 'key', message, hint: allowWrites };
   }
 }

@@ -190,6 +190,8 @@ export interface PolledProbe {
   readonly type: 'polled';
   readonly name: string;
   readonly check: Check<string> | ReadyReference;
+  /** Each attempt first writes this key of etcd. `value` has `$CLUSTERCTL_ACTION_ID`, which the check must then show. */
+  readonly put?: { readonly key: string; readonly value: string };
   /** As for an action. It matters only if the check has a `request`. */
   readonly hasStatus?: boolean;
   /** The time from the start of one attempt to the next. Attempts never overlap. */

@@ -469,6 +469,14 @@ const probeSchema = z
         .refine(isPattern, { error: patternError })
         .describe('A regular expression that no line of output may match'),
       in: words('With never: the process whose output is read (default: all)', 'expected the name of a process'),
+      put: words(
+        'With http or exec: a key of etcd that gets a new id, which the response or the output must then show',
+        'expected a key, as in config/version',
+      ),
+      value: words(
+        'With put: the value around the id, as in {"version": $CLUSTERCTL_ACTION_ID} (default: only the id)',
+        'expected a text with $CLUSTERCTL_ACTION_ID',
+      ),
       ...timingKeys('100ms, or 500ms for a command', '2s, or 10s for a command'),
       needs: z
         .array(text(needsError), { error: needsError })

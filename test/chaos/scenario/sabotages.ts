@@ -146,6 +146,14 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'probe.outage': probe('http: /, status: 204, outage: 100ms', /down .*answers 200/, 'simulated'),
   'probe.good': probe('http: /flaky, good: 99%', /less than 99%/, 'simulated'),
   'probe.latency': probe('http: /slow, latency: 100ms', /took 5\d\d ms, more than 100 ms/, 'simulated'),
+  'probe.put': test(
+    'e2e/chaos/probes.slow',
+    'with put fails for a watch that misses a change, and passes one that resumes',
+  ),
+  'probe.value': test(
+    'e2e/chaos/probes.slow',
+    'with put fails for a watch that misses a change, and passes one that resumes',
+  ),
   'probe.needs': test('chaos/runner/probes/fairness', '{ %s } is excused by %s: %s'),
 
   'expect.majority=accepts': stepExpect(

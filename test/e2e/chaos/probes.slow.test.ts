@@ -33,7 +33,49 @@ async function run(context: TestContext, readyWithin: string, refused: number, c
   return JSON.parse(String(started.stdout)).scenarios[0];
 }
 
+/** Shows the last value that its watch has seen. With RESUMES, a new watch begins after that one, and otherwise now. */
+const watcher = `const http = require('http');
+let [value, revision] = ['', 0];
+(function watch() {
+  const request = { create_request: { key: btoa('colour'), start_revision: process.env.RESUMES ? revision + 1 : 0 } };
+  http
+    .request(process.env.CLUSTERCTL_ENDPOINTS + '/v3/watch', { method: 'POST' }, (response) =>
+      require('readline').createInterface(response.on('error', () => {})).on('error', () => {}).on('line', (line) => {
+        for (const { kv } of JSON.parse(line).result?.events ?? []) [value, revision] = [atob(kv.value), Number(kv.mod_revision)];
+      }),
+    )
+    .on('error', () => {})
+    .on('close', () => setTimeout(watch, 200))
+    .end(JSON.stringify(request));
+})();
+http.createServer((_, response) => response.end(value)).listen(process.env.PORT, '127.0.0.1');`;
+
+const missedChange = `cluster: { members: 1 }
+run: node watcher.cjs
+probes:
+  fresh: { put: colour, value: "red $CLUSTERCTL_ACTION_ID", http: /, contains: red, outage: 6s }
+steps: [{ fault: partition --link app=etcd --mode refuse, for: 1s }, { wait: recovered }]
+settle: 0s`;
+
 describe.concurrent('a probe', () => {
+  it('with put fails for a watch that misses a change, and passes one that resumes', async (context) => {
+    const files = { 'watcher.cjs': watcher, 's.yaml': missedChange };
+    const failed = await chaosProject(context, files, { GITHUB_ACTIONS: 'true' }).chaos('run s.yaml', 1);
+    expect(failed).toMatch(
+      /^Cause: probe fresh: .* the last change of colour has not arrived: the check shows "red \d{9}"/m,
+    );
+    expect(failed.match(/^::error .*?::/gm)).toEqual([expect.stringContaining('s.yaml,line=4,')]);
+    // The step's line and the cause have the same clock.
+    const [faultS, fromS] = [/([\d.]+) s {2}passed +fault/, /^Cause: .* from ([\d.]+) s/m].map((at) =>
+      Number(at.exec(failed)?.[1]),
+    );
+    expect(Math.abs(Number(faultS) - Number(fromS))).toBeLessThan(1);
+
+    const passed = await chaosProject(context, files, { RESUMES: '1' }).chaos('run s.yaml', 0);
+    expect(passed.match(/lost writes/g)).toEqual(['lost writes']);
+    expect(passed).toMatch(/passed +etcd itself, under the built-in load: .*lost writes/);
+  });
+
   it('writes with a new id in each attempt, and is judged from its first success on', async (context) => {
     const { probes: [probe] = [] } = await run(context, '1m', 5, 0);
     expect(probe?.bad).toEqual([]);

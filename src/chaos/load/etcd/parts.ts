@@ -47,7 +47,7 @@ export type RecordedAnswer = Readonly<Record<string, unknown>>;
 
 const nothing = { requestRange: null, requestPut: null, requestDeleteRange: null, requestTxn: null };
 
-export function putMessage({ key, value, lease }: Put, values: Values) {
+export function putMessage({ key, value, lease }: Put, values: Pick<Values, 'toBytes'>) {
   const id = lease === undefined ? 0n : BigInt(`0x${lease}`);
   return putRequest.create({ key: Buffer.from(key), value: values.toBytes(value), lease: BigInt.asIntN(64, id) });
 }
@@ -81,7 +81,7 @@ export function txnMessage(
   compare: readonly Condition[],
   success: readonly Part[],
   failure: readonly Part[],
-  values: Values,
+  values: Pick<Values, 'toBytes'>,
 ): TxnRequestMessage {
   const requests = (parts: readonly Part[]) => parts.map((part) => partMessage(part, values));
   return {
@@ -104,7 +104,7 @@ export function answeredParts(
   });
 }
 
-function partMessage(part: Part, values: Values): RequestOpMessage {
+function partMessage(part: Part, values: Pick<Values, 'toBytes'>): RequestOpMessage {
   switch (part.type) {
     case 'put':
       return { ...nothing, requestPut: putMessage(part, values) };
@@ -115,7 +115,7 @@ function partMessage(part: Part, values: Values): RequestOpMessage {
   }
 }
 
-function conditionMessage(condition: Condition, values: Values): TxnRequestMessage['compare'][number] {
+function conditionMessage(condition: Condition, values: Pick<Values, 'toBytes'>): TxnRequestMessage['compare'][number] {
   const common = {
     result: compareResult.equal,
     key: Buffer.from(condition.key),

@@ -229,7 +229,7 @@ export class ScenarioAction {
       const startMs = stalls.runningMs();
       const { attempt, hang } = await this.run();
       if (attempt.type === 'passed') {
-        steadiness.succeed();
+        steadiness.succeed(stalls.runningMs() - startMs);
         if (!steadiness.isPending || signal.aborted) return null;
         continue;
       }

@@ -16,7 +16,7 @@ import { counted } from '../../../base/english.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { comparisonLines, type WriteComparison } from '../../result/write-comparison.ts';
-import { failureRateText, Steadiness } from '../context/steadiness.ts';
+import { failureRateText, roundAttempts, Steadiness } from '../context/steadiness.ts';
 import { inconclusive } from '../judge.ts';
 import { isStuckSince, stuckWatchMs } from '../probes/stuck-pool.ts';
 import { pause, pollUntil } from '../waits.ts';
@@ -33,8 +33,7 @@ export interface Recovery {
 
 type WriteWatch = Pick<AtomicCheck, 'missingWrites' | 'awaitWrites'>;
 
-/** A slow action that has never failed needs no whole stretch, but this many executions and this much time. */
-const worksInARow = 5;
+/** A slow action that has not failed needs no whole stretch, but this much time. */
 const flawlessMs = 3_000;
 /** A single failure after the limit may be the first use of an idle connection, which the application then drops. */
 const lateFailuresMax = 2;
@@ -80,7 +79,7 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
     const result = await action.run(allowedMs - timeoutMs);
     results.push(result);
     if (result.attempt.type === 'passed') await writes?.awaitWrites(result.execution);
-    if (works(result)) steadiness.succeed();
+    if (works(result)) steadiness.succeed(stalls.runningMs() - startMs);
     else steadiness.fail(startMs);
     if (!works(result) && (!hasWorked || steadiness.intermittent !== null)) backAt = results.length;
     const isStray = hasWorked && !mayBeStuck && startMs - (steadiness.downSinceMs ?? startMs) <= settleWithinMs;
@@ -104,9 +103,8 @@ export async function recover(action: ScenarioAction, writes: WriteWatch | undef
     mayBeStuck =
       stalls.runningMs() < watchedUntilMs && (await calls()).some(({ readOnly }) => (readOnly?.open ?? 0) > 0);
     const inARow = results.length - 1 - results.findLastIndex((one) => !works(one));
-    hasWorked ||= inARow >= worksInARow;
-    const isFlawless = hasWorked && inARow === results.length && clock.monotonicMs() - fromMs >= flawlessMs;
-    if ((steadiness.isSteady || isFlawless) && !mayBeStuck) break;
+    hasWorked ||= inARow >= roundAttempts;
+    if ((steadiness.isSteady || steadiness.isFlawless(flawlessMs)) && !mayBeStuck) break;
     if (!works(result) || mayBeStuck) await pause(pauseMs, signal, clock);
   }
 

@@ -1,6 +1,7 @@
 /** A command of the user beside the cluster: a step, a check, or a load of their own. */
 
-import { closeSync, fstatSync, openSync } from 'node:fs';
+import { closeSync, createReadStream, fstatSync, openSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { ok } from '../../../base/result.ts';
@@ -8,6 +9,7 @@ import { runShell, type Shell } from '../../../base/shell.ts';
 import { endStrays } from '../../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../../supervisor/process/group.ts';
 import type { Exit } from '../../../supervisor/process/machine.ts';
+import { defaultBodyBytesMax } from '../../../supervisor/ready/attempt.ts';
 import { gistOf, gistSourceLines, lastLinesOf } from '../logs/log-tail.ts';
 import { withDeadline } from '../waits.ts';
 
@@ -97,4 +99,9 @@ export class Program {
 /** Returns the last lines that a program has written, as one. */
 export function lastWords({ log, logStart }: Pick<Program, 'log' | 'logStart'>): string {
   return gistOf(lastLinesOf(log, gistSourceLines, logStart));
+}
+
+/** Resolves to what a program has written, up to the limit of a response's body. */
+export function outputOf({ log, logStart }: Pick<Program, 'log' | 'logStart'>): Promise<string> {
+  return text(createReadStream(log, { start: logStart, end: logStart + defaultBodyBytesMax }));
 }

@@ -14,6 +14,8 @@
 const steadyAttempts = 30;
 /** Fewer stray failures stay separate outages. Each connection of a small pool may fail once after a fault. */
 const straysMin = 5;
+/** So many attempts reach each of five members that a client takes in turn. */
+export const roundAttempts = 5;
 
 /** Failures with successes between them. The counts are from the first failure to the last. */
 export interface IntermittentFailures {
@@ -25,6 +27,8 @@ export interface IntermittentFailures {
 export class Steadiness {
   /** Since the last failure, or since `restart`. */
   #successes = 0;
+  /** How long those successes have taken together. */
+  #successesMs = 0;
   /** The failures since the last success. */
   #unbroken: { readonly fromMs: number; readonly failures: number } | null = null;
   /** The failures since the last steady stretch, and the most of them that came in a row. */
@@ -33,6 +37,11 @@ export class Steadiness {
   /** Whether a whole stretch has succeeded since the last failure and the last `restart`. */
   get isSteady(): boolean {
     return this.#successes >= steadyAttempts;
+  }
+
+  /** Whether no failure is pending, and attempts too slow for a whole stretch have succeeded for this long. */
+  isFlawless(ms: number): boolean {
+    return !this.isPending && this.#successes >= roundAttempts && this.#successesMs >= ms;
   }
 
   /** Whether an attempt has failed, and no steady stretch has followed yet. */
@@ -52,7 +61,8 @@ export class Steadiness {
     return (this.intermittent ?? this.#unbroken)?.fromMs ?? null;
   }
 
-  succeed(): void {
+  succeed(tookMs: number): void {
+    this.#successesMs = (this.#successes === 0 ? 0 : this.#successesMs) + tookMs;
     this.#unbroken = null;
     if (++this.#successes >= steadyAttempts) this.#recent = null;
   }

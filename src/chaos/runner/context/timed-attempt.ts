@@ -6,7 +6,7 @@ import { type AttemptContext, attempt, defaultBodyBytesMax } from '../../../supe
 import type { AttemptResult, Check } from '../../../supervisor/ready/check.ts';
 import type { CommandRunner } from '../../../supervisor/ready/command.ts';
 import { withErrexitAdvice } from '../../scenario/scripts.ts';
-import { lastWords, type Program } from './program.ts';
+import { lastWords, outputOf, type Program } from './program.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Times are on the clock of the history. */
@@ -15,11 +15,15 @@ export interface TimedAttempt {
   /** When the response arrived, or the attempt timed out. */
   readonly answeredMs: number;
   readonly result: AttemptResult;
+  /** The attempt has failed before the application had a part in it. */
+  readonly isSkipped?: true;
 }
 
 interface AttemptOptions extends Pick<AttemptContext, 'variable'> {
   /** Unless the scenario gives a `status`, the `request` of an action or a probe succeeds with any status below 400. */
   readonly hasStatus?: boolean | undefined;
+  /** The result of a command that succeeds has its whole output, instead of the last lines. */
+  readonly keepsOutput?: boolean;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   start(command: string): Program;
@@ -29,7 +33,7 @@ interface AttemptOptions extends Pick<AttemptContext, 'variable'> {
 export async function timedAttempt(
   written: Check<string | number>,
   context: Pick<StepContext, 'clock' | 'expand' | 'end' | 'variable'> & Partial<Pick<StepContext, 'admits'>>,
-  { timeoutMs, signal, start, hasStatus = false, ...options }: AttemptOptions,
+  { timeoutMs, signal, start, hasStatus = false, keepsOutput = false, ...options }: AttemptOptions,
 ): Promise<TimedAttempt> {
   const check = expandCheck(written, context);
   const { variable } = context;
@@ -46,7 +50,7 @@ export async function timedAttempt(
     const exit = await program.endedWithin(timeoutMs, signal);
     exitedMs = context.clock.monotonicMs();
     await context.end(program);
-    return { exit, output: lastWords(program) };
+    return { exit, output: keepsOutput && exit?.code === 0 ? await outputOf(program) : lastWords(program) };
   };
   const result = await attempt(check, {
     variable,

@@ -1,6 +1,7 @@
 /** Validates a scenario against its planned run: files, names, variables and flags. Starts nothing. */
 
 import { existsSync } from 'node:fs';
+import { basename, relative, resolve } from 'node:path';
 import type { Complaint } from '../../../base/files/checked-yaml.ts';
 import { formatProblem, type Problem } from '../../../base/files/problem.ts';
 import type { YamlPath } from '../../../base/files/yaml.ts';
@@ -71,7 +72,7 @@ export async function errorsAndWarnings(
   if (options.procfile === null && options.formation !== null)
     return [ofFlag('-m needs a Procfile: name one with -f or cluster.procfile, or use --members')];
   if (options.procfile !== null && !existsSync(options.procfile))
-    return ofKey('procfile', `file ${options.procfile} does not exist`);
+    return ofKey('procfile', missingProcfile(options.procfile, flags.procfile === null ? folder : null));
   const output: string[] = [];
   // The state folder of the run will be new, so the project's state folder does not have to be trusted.
   const plan = await planRun(
@@ -108,14 +109,23 @@ export async function errorsAndWarnings(
   ];
   if (remote === undefined) return withReferences([...flagComplaints(scenario, options)], contents);
   const local = participants.flatMap((participant) => (isEtcd(participant) ? [] : selectorsOf(participant)));
-  const mayWrite = options.remote?.writePrefix != null;
+  const writePrefix = options.remote?.writePrefix ?? null;
   // Without the members, a role such as `follower` counts as a name, because the number of members is unknown.
   const mayBeMember = (target: string) =>
     (roleIn(target)?.cluster ?? etcdCluster) === etcdCluster && groupIn(target) === null && !local.includes(target);
   const named = [...new Set(members ?? targetsIn(scenario).filter(mayBeMember))];
   const withMembers = [...participants, ...named.map((name) => remoteParticipant({ name }))];
-  const ofRemote = remoteComplaints(scenario, { commands: remote.commands, mayWrite, local });
+  const ofRemote = remoteComplaints(scenario, { commands: remote.commands, writePrefix, local });
   return withReferences([...ofRemote], { ...contents, participants: withMembers });
+}
+
+/** `folder` is what the path is relative to, if the scenario has named the file. */
+function missingProcfile(path: string, folder: string | null): string {
+  const problem = `file ${path} does not exist`;
+  if (folder === null) return problem;
+  const here = resolve(basename(path));
+  const remedy = existsSync(here) ? `, so write ${relative(folder, here)}` : '';
+  return `${problem}: the path is relative to the scenario's folder${remedy}`;
 }
 
 /** Finds the settings of a cluster here in a scenario whose cluster runs elsewhere, and the other way round. */

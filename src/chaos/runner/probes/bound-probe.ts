@@ -3,6 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
 import { expand } from '../../../base/expand.ts';
+import type { ClusterAddress } from '../../../run/first-cluster.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
 import { type Check, isEventCheck, targetOf } from '../../../supervisor/ready/check.ts';
@@ -11,6 +12,8 @@ import { commandTiming } from '../../scenario/parse-probes.ts';
 import type { PolledProbe, ReadyReference } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { type TimedAttempt, timedAttempt } from '../context/timed-attempt.ts';
+import { ChangeProbe } from './change-probe.ts';
+import { KeyWriter } from './key-writer.ts';
 
 export type ProbeContext = Pick<StepContext, 'clock' | 'expand' | 'variable' | 'startAppending' | 'end'>;
 
@@ -21,6 +24,8 @@ export interface BoundProbe extends Omit<PolledProbe, 'check'> {
   /** The port of the probe's address, or all numbers in the probe's command. */
   readonly ports: readonly number[];
   attempt(signal: AbortSignal): Promise<TimedAttempt>;
+  /** Call this after the last attempt. */
+  close?(): void;
 }
 
 /**
@@ -33,9 +38,39 @@ export function bindProbe(probe: PolledProbe, context: ProbeContext, specs: read
   const { name, check, timeoutMs, hasStatus } = probe;
   if (check.type === 'ready') return bindReadyProbe(probe, check, context, specs);
   const start = (command: string) => context.startAppending(command, `probe-${name}`);
+  const keepsOutput = probe.put !== undefined;
   const attempt = (signal: AbortSignal) =>
-    timedAttempt(check, check.type === 'http' ? withNewId(context) : context, { timeoutMs, signal, start, hasStatus });
+    timedAttempt(check, check.type === 'http' ? withNewId(context) : context, {
+      timeoutMs,
+      signal,
+      start,
+      hasStatus,
+      keepsOutput,
+    });
   return { ...probe, check, ports: portsOf(check, context), attempt };
+}
+
+/** Makes a probe with `put` write its key before it runs its check. The check never gets the id that it has to show. */
+export function withChanges(
+  probe: BoundProbe,
+  context: ProbeContext,
+  address: () => Promise<ClusterAddress>,
+): BoundProbe {
+  if (probe.put === undefined) return probe;
+  const { key, value } = probe.put;
+  const writer = new KeyWriter(key, address);
+  const changes = new ChangeProbe({
+    key,
+    writer,
+    next() {
+      const { expand: expanded } = withNewId(context);
+      return { id: expanded('$CLUSTERCTL_ACTION_ID'), value: expanded(value) };
+    },
+    look: probe.attempt,
+    withinMs: probe.limits.outageMs ?? probe.timeoutMs,
+    clock: context.clock,
+  });
+  return { ...probe, attempt: (signal) => changes.attempt(signal), close: () => writer.close() };
 }
 
 function withNewId(context: ProbeContext): Omit<ProbeContext, 'startAppending'> {

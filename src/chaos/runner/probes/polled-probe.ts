@@ -133,9 +133,9 @@ export async function pollProbe(
       const current = disruption();
       const attempt: Attempt = { ...timed, isUnderCut: isUnderCut(timed.askedMs), disruption: current };
       observed.add(attempt);
-      gaps.add(attempt);
+      if (!attempt.isSkipped) gaps.add(attempt);
       excuse?.expire(idleGate.periods.at(-1)?.toMs);
-      const weighed = excuse === undefined ? attempt : excuse.weigh(attempt);
+      const weighed = attempt.isSkipped ? null : excuse === undefined ? attempt : excuse.weigh(attempt);
       const maySkip = endMs === null || clock.monotonicMs() < endMs + lastOutageMs;
       const counted = weighed !== null && maySkip && couldNotLook(probe, weighed) ? null : weighed;
       if (counted === null) {
@@ -153,7 +153,10 @@ export async function pollProbe(
       const lostAtMs = isViolated && lostOutage !== null ? lastFailureMs : null;
       onProgress?.({ isPending, isSteady, isViolated, disruption: current, lostAtMs });
       onAttempt?.(counted?.result.type === 'passed' ? counted.askedMs : null, isViolated && !isLingering);
-      const isExcused = counted === null && clock.monotonicMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
+      const isExcused =
+        counted === null &&
+        (maySkip || !attempt.isSkipped) &&
+        clock.monotonicMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
       const mayRelapse = isPending && !isViolated && tally.downSinceMs === null;
       if (endMs !== null && !isExcused && !mayRelapse && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
         cutShort = null;

@@ -19,6 +19,8 @@ export const comebackMs = 10_000;
 /** A probe is said to have never come back only if it was watched for this long beyond its limit. */
 export const lingerMinMs = 5_000;
 
+/** A heal waits no longer for the stretch of a slow probe that has not failed. */
+const flawlessMs = 10_000;
 /** The longest intervals of a probe that has yet to stay up: after a success, and after a failure. */
 const hurriedMs = { good: 100, bad: 500 };
 
@@ -103,7 +105,7 @@ export class ProbeTally {
 
   /** Whether the probe has stayed up in this disruption, or need not. */
   get isSteady(): boolean {
-    return this.#disruption === null || this.#steadiness.isSteady;
+    return this.#disruption === null || this.#steadiness.isSteady || this.#steadiness.isFlawless(flawlessMs);
   }
 
   /** Returns the time from the last attempt to the next. It is short while the probe has yet to stay up. */
@@ -153,7 +155,7 @@ export class ProbeTally {
     const { limits } = this.#probe;
     const tookMs = answeredMs - askedMs;
     this.#enter(attempt);
-    if (result.type === 'passed') this.#steadiness.succeed();
+    if (result.type === 'passed') this.#steadiness.succeed(tookMs);
     else this.#steadiness.fail(askedMs);
     const weight = this.#weightOf(attempt);
     const span = { fromMs: askedMs, toMs: answeredMs };

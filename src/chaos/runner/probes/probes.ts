@@ -2,6 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import type { Relay } from '../../../faults/links/relay.ts';
+import { firstCluster } from '../../../run/first-cluster.ts';
 import type { Run } from '../../../run/run.ts';
 import type { CallFacts } from '../../../supervisor/observe/model.ts';
 import { targetOf } from '../../../supervisor/ready/check.ts';
@@ -14,7 +15,7 @@ import type { AwaitedGap, PendingHeal } from '../faults/heal-wait.ts';
 import { type ObservedRun, topologyOf } from '../faults/observed-run.ts';
 import { withClause } from '../faults/under-fault.ts';
 import { pause } from '../waits.ts';
-import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts';
+import { type BoundProbe, bindProbe, type ProbeContext, withChanges } from './bound-probe.ts';
 import { outageEndedByHeal, whileProbeCanRecover } from './ended-by-heal.ts';
 import { type FollowedFaults, followFaults } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
@@ -45,6 +46,7 @@ type ProbesContext = ProbeContext &
     | 'admits'
   > & {
     readonly run: ObservedRun &
+      Parameters<typeof firstCluster>[0] &
       Pick<Run, 'listen' | 'allUnfinished'> & { readonly relay: Pick<Relay, 'freshCalls'> | null };
   };
 
@@ -85,7 +87,9 @@ export class Probes {
     this.#startMs = startMs;
     this.#disruptions = new Disruptions(context.faults.timeline, context.run.observer, context.clock);
     const specs = context.run.supervisor.processes.map(({ spec }) => spec);
-    this.#polled = probes.flatMap((probe) => (probe.type === 'polled' ? bindProbe(probe, context, specs) : []));
+    this.#polled = probes
+      .filter((probe) => probe.type === 'polled')
+      .map((probe) => withChanges(bindProbe(probe, context, specs), context, () => firstCluster(context.run)));
     const ownName = (given: string | null) =>
       given === null || specs.some(({ name }) => isInstanceOf(name, given))
         ? given
@@ -186,6 +190,7 @@ export class Probes {
         }).finally(() => {
           this.#decided.add(probe.name);
           context.pendingProbes.delete(probe.name);
+          probe.close?.();
           asked();
         });
         this.#polls.push(polled.then((report) => withSuccessor(report, fairness)));

@@ -109,6 +109,10 @@ const elsewhere = (settings: string) => `cluster: { endpoints: [http://127.0.0.1
 const watched = `${elsewhere(', faults: kubectl')}\nload: false`;
 
 it.each([
+  [
+    `${elsewhere('')}\nload: false\nprobes: { fresh: { put: colour, exec: cat colour } }\n${wait}`,
+    '3:25: put: this would write to a remote cluster',
+  ],
   [`${elsewhere('')}\n${wait}`, '2:1: the default load would write to a remote cluster'],
   [`${watched}\nsteps: [{ wait: 1s, expect: { majority: accepts } }]`, '3:31: majority: this would write'],
   [`${elsewhere(', writePrefix: a')}\nload: { puts: 1, compactions: 1 }\n${wait}`, '2:18: load.compactions'],
