@@ -134,7 +134,8 @@ function factsOf(status: ProcessStatus, observed: Observed, measuredPid = status
 function unchanged<T extends object>(before: readonly T[], now: readonly T[]): readonly T[] {
   return sharing(
     before,
-    now.map((item) => before.find((known) => sameFields(item, known)) ?? item),
+    // An optional field may have come or gone.
+    now.map((item) => before.find((known) => sameFields(item, known) && sameFields(known, item)) ?? item),
   );
 }
 

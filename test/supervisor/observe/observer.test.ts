@@ -12,7 +12,7 @@ import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import type { MemberStatus } from '../../../src/etcd/member-status.ts';
 import type { RoleSample } from '../../../src/supervisor/observe/claims.ts';
 import { leadersIn } from '../../../src/supervisor/observe/cluster-progress.ts';
-import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
+import type { CallFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import type { ObservedProcess } from '../../../src/supervisor/observe/observation.ts';
 import { ObservedMember, type Probe } from '../../../src/supervisor/observe/observed-member.ts';
 import { Observer } from '../../../src/supervisor/observe/observer.ts';
@@ -250,6 +250,18 @@ describe('Observer', () => {
     expect(after.processes[1]).toBe(before.processes[1]);
     expect(after.events).toBe(before.events);
     expect(calls).toBe(1);
+  });
+
+  it('does not keep showing a lease on the member that it has left', () => {
+    const call = { caller: 'web', server: 'a', connections: 1 };
+    let calls: readonly CallFacts[] = [{ ...call, holds: ['lease'] }];
+    const observer = new Observer({ colourIndexOf: () => 3, openProbe: () => expect.unreachable(), calls: () => calls });
+    closers.push(() => observer.close());
+    observer.watch(() => []);
+    expect(observer.observation().calls).toEqual(calls);
+    calls = [call];
+    observer.watch(() => []);
+    expect(observer.observation().calls).toEqual([call]);
   });
 
   it('advances `atMs` while a subscriber gets no events', async () => {
