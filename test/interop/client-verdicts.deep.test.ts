@@ -31,8 +31,9 @@ const cases = faults.flatMap((fault) =>
 function scenarioOf(leader: string, fault: string): string {
   const probeOf = (name: string) => ({
     http: `http://127.0.0.1:$CLUSTERCTL_PORT_${name.toUpperCase()}/`,
-    // Node's circuit breaker ends the first outage after about 11 s.
-    outage: '8s',
+    // Node's circuit breaker ends the first outage after about 9 s. With a longer timeout, too few requests fail until then.
+    timeout: '1s',
+    outage: '6s',
   });
   return stringify({
     cluster: { members: 3, procfile: 'Procfile', readyWithin: '2m' },
@@ -41,7 +42,7 @@ function scenarioOf(leader: string, fault: string): string {
     settle: '1s',
     // The transfer is refused if that member leads already.
     setup: [{ run: `${shellWord(program)} fault move-leader ${leader} || true` }],
-    steps: [{ fault, for: '20s' }],
+    steps: [{ fault, for: '15s' }],
   });
 }
 
@@ -74,7 +75,7 @@ describe.skipIf(realEtcd === null)('the clients of Go, Java, Node and Python (ne
     const output = `${run.stderr}${run.stdout}`;
     const result: ScenarioResult | undefined = JSON.parse(String(run.stdout)).scenarios[0];
     const probes = result?.checks.filter(({ kind }) => kind === 'probe') ?? [];
-    expect(result?.faults?.at(-1)?.command, output).toMatch(/ etcd1 --for 20s$/);
+    expect(result?.faults?.at(-1)?.command, output).toMatch(/ etcd1 --for 15s$/);
     expect(Object.fromEntries(probes.map(({ subject, outcome }) => [subject, outcome])), output).toEqual(
       Object.fromEntries(languages.map((name) => [name, row.outcome])),
     );

@@ -255,7 +255,11 @@ describe('Observer', () => {
   it('does not keep showing a lease on the member that it has left', () => {
     const call = { caller: 'web', server: 'a', connections: 1 };
     let calls: readonly CallFacts[] = [{ ...call, holds: ['lease'] }];
-    const observer = new Observer({ colourIndexOf: () => 3, openProbe: () => expect.unreachable(), calls: () => calls });
+    const observer = new Observer({
+      colourIndexOf: () => 3,
+      openProbe: () => expect.unreachable(),
+      calls: () => calls,
+    });
     closers.push(() => observer.close());
     observer.watch(() => []);
     expect(observer.observation().calls).toEqual(calls);

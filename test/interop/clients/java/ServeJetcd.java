@@ -33,7 +33,7 @@ class ServeJetcd {
     for (int attempt = 0; attempt < (HAS_REMEDY ? 3 : 1); attempt++) {
       try {
         var response = kv.put(KEY, KEY);
-        if (HAS_REMEDY) response.get(1, TimeUnit.SECONDS);
+        if (HAS_REMEDY) response.get(300, TimeUnit.MILLISECONDS);
         else response.get();
         return true;
       } catch (ExecutionException | InterruptedException | TimeoutException error) {

@@ -3,7 +3,7 @@ const { createServer } = require('node:http');
 const { Etcd3 } = require('etcd3');
 
 // The client repeats a call that has missed its deadline, on the next member.
-const remedy = { defaultCallOptions: ({ isStream }) => (isStream ? {} : { deadline: Date.now() + 1_000 }) };
+const remedy = { defaultCallOptions: ({ isStream }) => (isStream ? {} : { deadline: Date.now() + 300 }) };
 const client = new Etcd3({
   hosts: process.env.CLUSTERCTL_ENDPOINTS.split(','),
   ...(process.env.REMEDY === '1' && remedy),

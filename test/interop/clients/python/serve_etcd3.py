@@ -11,7 +11,7 @@ import grpc
 urls = [urlsplit(url) for url in os.environ["CLUSTERCTL_ENDPOINTS"].split(",")]
 # A client takes only one member.
 if os.environ.get("REMEDY") == "1":
-    clients = deque(etcd3.client(url.hostname, url.port, timeout=1) for url in urls)
+    clients = deque(etcd3.client(url.hostname, url.port, timeout=0.3) for url in urls)
 else:
     clients = deque([etcd3.client(urls[0].hostname, urls[0].port)])
 

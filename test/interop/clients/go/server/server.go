@@ -37,7 +37,7 @@ func putOnce(ctx context.Context, client *clientv3.Client) error {
 // The client gives each attempt to the next member.
 func putWithRetries(ctx context.Context, client *clientv3.Client) (err error) {
 	for range 3 {
-		attempt, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), time.Second)
+		attempt, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), 300*time.Millisecond)
 		err = putOnce(attempt, client)
 		cancel()
 		if err == nil {
