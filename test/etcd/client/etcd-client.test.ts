@@ -183,7 +183,9 @@ describe('several endpoints', () => {
   });
 
   it('share the first calls of new clients, such as those of etcdctl, whatever their order', async () => {
-    const servers = await Promise.all([0, 1, 2].map((count) => serve((stream) => answerWith(stream, range, { count }))));
+    const servers = await Promise.all(
+      [0, 1, 2].map((count) => serve((stream) => answerWith(stream, range, { count }))),
+    );
     const addresses = servers.map(({ address }) => address);
     const served = [];
 
