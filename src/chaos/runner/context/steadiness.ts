@@ -53,7 +53,8 @@ export class Steadiness {
   get intermittent(): IntermittentFailures | null {
     if (this.#recent === null) return null;
     const { inARow, ...all } = this.#recent;
-    return all.failures - (inARow > 1 ? inARow : 0) >= straysMin ? all : null;
+    // The longest series is an outage of its own, beside which fewer failures are stray ones.
+    return all.failures >= straysMin && all.failures - inARow >= Math.min(straysMin, inARow) ? all : null;
   }
 
   /** The start of the outage that has not ended yet, or null. */

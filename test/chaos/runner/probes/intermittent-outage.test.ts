@@ -37,6 +37,7 @@ it.each([
     `|${`x${steady.slice(1)}`.repeat(5)}`,
     '5 of 121 requests failed',
   ],
+  ['five failures, of which two are in a row', `|xx${'.........x'.repeat(3)}`, '5 of 32 requests failed'],
   ['a single success within a long outage', `|${'x'.repeat(15)}.${'x'.repeat(15)}.`, '30 of 31 requests failed'],
   ['an unbroken outage across two faults', `|${'x'.repeat(15)}|${'x'.repeat(15)}.`, 'down for 3.1 s, more than 2 s'],
   [
