@@ -201,6 +201,7 @@ const tools = await build({
     'etcdctl.bundle': 'src/cli/etcd-tools/etcdctl/main.ts',
     'etcdutl.bundle': 'src/cli/etcd-tools/etcdutl/main.ts',
   },
+  plugins: [loadLate],
 });
 const member = await build({
   ...cached,

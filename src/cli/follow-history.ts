@@ -1,7 +1,14 @@
 /** Follows the log history of a running supervisor: first its last lines, then what is new. */
 import type { RunStatus } from '../supervisor/control/protocol.ts';
 import { historyNames } from '../supervisor/history/files.ts';
-import { type HistoryLine, type LineValues, MergedHistory, showLines, wantedLines } from './merged-history.ts';
+import {
+  type HistoryLine,
+  type LineFilter,
+  type LineValues,
+  MergedHistory,
+  showLines,
+  wantedLines,
+} from './merged-history.ts';
 
 /** How many earlier lines are shown, unless --lines or --since ask for more. */
 export const linesBefore = 10;
@@ -26,24 +33,24 @@ export async function followHistory(
   const addNames = () => {
     for (const name of [...shown, ...historyNames(folder).filter(isChosen)]) history.add(name);
   };
-  const show = (wanted: (line: HistoryLine) => boolean, count: number | null) =>
+  const show = (wanted: LineFilter, count: number | null) =>
     showLines(history.lines(), wanted, count, (lines) => {
       for (const { name } of lines) shown.add(name);
       print(lines, [...shown]);
     });
 
   const sinceMs = flags.since === null ? Date.parse(startedAt) : Date.now() - flags.since;
-  const isRecent = wantedLines(sinceMs, flags);
+  const recent = wantedLines(sinceMs, flags);
   // The other histories are of earlier runs, until their processes are started again.
-  const isOfRun = (line: HistoryLine) => entries.has(line.name) && isRecent(line);
+  const ofRun: LineFilter = (lines) => recent(lines.filter(({ name }) => entries.has(name)));
   const count = flags.lines ?? (flags.since === null ? linesBefore : null);
   addNames();
-  history.seekBack(count ?? Number.POSITIVE_INFINITY, sinceMs, isOfRun);
-  await show(isOfRun, count);
+  history.seekBack(count ?? Number.POSITIVE_INFINITY, sinceMs, ofRun);
+  await show(ofRun, count);
   // What comes from now on is new, whatever its time says: the clock may have been set back.
-  const isNew = wantedLines(0, flags);
+  const wanted = wantedLines(0, flags);
   return () => {
     addNames();
-    return show(isNew, null);
+    return show(wanted, null);
   };
 }

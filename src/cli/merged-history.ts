@@ -22,6 +22,7 @@ export type LineValues = Values<typeof lineFlags>;
 
 /** How many lines are printed at once. */
 const batchLines = 4096;
+const batchBytes = 1024 * 1024;
 
 export interface HistoryLine {
   readonly timeMs: number;
@@ -32,6 +33,9 @@ export interface HistoryLine {
   /** The process has not printed that newline yet. The whole line follows when the process has printed the newline. */
   readonly isUnfinished?: true;
 }
+
+/** Returns the wanted lines, in their order. It gets many at once, because the time limit of a pattern costs a thread. */
+export type LineFilter = (lines: readonly HistoryLine[]) => readonly HistoryLine[];
 
 export class MergedHistory {
   readonly #folder: string;
@@ -56,9 +60,9 @@ export class MergedHistory {
   }
 
   /** Skips what is before the last `count` lines that are `wanted`, or before `sinceMs`. Call this before the first read. */
-  seekBack(count: number, sinceMs: number, wanted: (line: HistoryLine) => boolean): void {
+  seekBack(count: number, sinceMs: number, wanted: LineFilter): void {
     for (const reader of this.#readers.values()) {
-      reader.seekBack(count, sinceMs, (record) => linesOf(reader.name, record).filter(wanted).length);
+      reader.seekBack(count, sinceMs, (record) => wanted(linesOf(reader.name, record)).length);
     }
   }
 
@@ -135,15 +139,14 @@ function advance(head: Head): boolean {
  */
 export async function showLines(
   lines: Iterable<HistoryLine>,
-  wanted: (line: HistoryLine) => boolean,
+  wanted: LineFilter,
   count: number | null,
   print: (lines: readonly HistoryLine[]) => void,
 ): Promise<void> {
   let kept: HistoryLine[] = [];
   const keptMax = count === null ? batchLines : Math.max(batchLines, 2 * count);
-  for (const line of lines) {
-    if (!wanted(line)) continue;
-    kept.push(line);
+  for (const batch of batchesOf(lines)) {
+    kept.push(...wanted(batch));
     if (kept.length < keptMax) continue;
     if (count !== null) kept = last(kept, count);
     else {
@@ -153,6 +156,19 @@ export async function showLines(
     }
   }
   print(count === null ? kept : last(kept, count));
+}
+
+/** A batch is decoded at once, so it is limited in bytes too. */
+function* batchesOf(lines: Iterable<HistoryLine>): Generator<readonly HistoryLine[], void> {
+  let batch: HistoryLine[] = [];
+  let bytes = 0;
+  for (const line of lines) {
+    bytes += line.bytes.length;
+    if (batch.push(line) < batchLines && bytes < batchBytes) continue;
+    yield batch;
+    [batch, bytes] = [[], 0];
+  }
+  yield batch;
 }
 
 function last(lines: HistoryLine[], count: number): HistoryLine[] {
@@ -172,20 +188,26 @@ function linesOf(name: string, { timeMs, stream, block }: HistoryRecord): Histor
   return lines;
 }
 
-/** Returns a function that tells which lines `--grep` and `sinceMs` (since the Unix epoch) let through. */
-export function wantedLines(sinceMs: number, { grep }: LineValues): (line: HistoryLine) => boolean {
-  if (grep === null) return ({ timeMs }) => timeMs >= sinceMs;
+/** Returns the filter of `--grep` and `sinceMs` (since the Unix epoch). */
+export function wantedLines(sinceMs: number, { grep }: Pick<LineValues, 'grep'>): LineFilter {
+  const recent: LineFilter = (lines) => lines.filter(({ timeMs }) => timeMs >= sinceMs);
+  if (grep === null) return recent;
   const pattern = new LinePattern(grep);
   let hasWarned = false;
-  return ({ timeMs, name, bytes }) => {
-    if (timeMs < sinceMs) return false;
-    const text = bytes.toString('utf8', 0, bytes.length - 1);
-    const found = pattern.test(text);
-    if (found === 'undecided' && !hasWarned) {
-      hasWarned = true;
-      warn(qualifier('other-command', `lines of ${name} are left out, because ${pattern.tooSlowOn(text)}`));
-    }
-    return found === 'match';
+  return (all) => {
+    const lines = recent(all);
+    const texts = lines.map(({ bytes }) => bytes.toString('utf8', 0, bytes.length - 1));
+    const results = texts.every((text) => pattern.isQuickOn(text)) ? [] : pattern.testAll(texts);
+    return lines.filter(({ name }, at) => {
+      const [text = '', result = 'undecided'] = [texts[at], results[at]];
+      // Hard lines may have used up the time of the whole batch.
+      const found = result === 'undecided' ? pattern.test(text) : result;
+      if (found === 'undecided' && !hasWarned) {
+        hasWarned = true;
+        warn(qualifier('other-command', `lines of ${name} are left out, because ${pattern.tooSlowOn(text)}`));
+      }
+      return found === 'match';
+    });
   };
 }
 
@@ -201,7 +223,7 @@ export function printLines(
   style: OutputStyle | 'ndjson',
 ): void {
   if (style === 'ndjson') {
-    if (lines.length > 0) process.stdout.write(Buffer.concat(lines.map(recordOf)));
+    if (lines.length > 0) process.stdout.write(Buffer.concat([...blocksOf(lines).map(recordsOf)]));
     return;
   }
   const format = style.contained ? prefixLinesForTerminal : prefixLines;
@@ -220,8 +242,20 @@ export function printLines(
   if (text.length > 0) process.stdout.write(text.join(''), 'latin1');
 }
 
-/** Returns the record that `start --output ndjson` would print, without what the files do not keep. */
-function recordOf({ timeMs, name, stream, bytes, isUnfinished }: HistoryLine): Buffer {
+/** Joins the lines of output that have one time, process and stream, because their records share those fields. */
+function* blocksOf(lines: readonly HistoryLine[]): Generator<HistoryLine, void> {
+  let from = 0;
+  for (const [at, line] of lines.entries()) {
+    const next = lines[at + 1];
+    const isAlike = next?.timeMs === line.timeMs && next.name === line.name && next.stream === line.stream;
+    if (isAlike && line.stream !== 'n' && !line.isUnfinished && !next.isUnfinished) continue;
+    yield { ...line, bytes: Buffer.concat(lines.slice(from, at + 1).map(({ bytes }) => bytes)) };
+    from = at + 1;
+  }
+}
+
+/** Returns the records that `start --output ndjson` would print, without what the files do not keep. */
+function recordsOf({ timeMs, name, stream, bytes, isUnfinished }: HistoryLine): Buffer {
   const head = { time: new Date(timeMs), monotonicMs: null, process: name };
   const kind = stream === 'e' ? 'stderr' : 'stdout';
   if (stream !== 'n' && isUnfinished !== true) return lineRecords(bytes, head, null, kind);

@@ -1,8 +1,15 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
-import { type HistoryLine, MergedHistory, showLines } from '../../src/cli/merged-history.ts';
+import { Script } from 'node:vm';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import {
+  type HistoryLine,
+  type LineFilter,
+  MergedHistory,
+  showLines,
+  wantedLines,
+} from '../../src/cli/merged-history.ts';
 import { historyFile } from '../../src/supervisor/history/files.ts';
 import { headerText } from '../../src/supervisor/history/format.ts';
 
@@ -51,7 +58,8 @@ it('after the clock was set back, the new lines of all processes come last', () 
 
 it('the last lines are found from the end, whatever is wanted of them', async () => {
   const shown: string[] = [];
-  const count = async (wanted: (line: HistoryLine) => boolean, lines: number, sinceMs = 0) => {
+  const count = async (isWanted: (line: HistoryLine) => boolean, lines: number, sinceMs = 0) => {
+    const wanted: LineFilter = (some) => some.filter(isWanted);
     const merged = history(10_000);
     merged.seekBack(lines, sinceMs, wanted);
     let read = 0;
@@ -74,10 +82,27 @@ it('no more lines are held than are shown at once', async () => {
   const sizes: number[] = [];
   await showLines(
     history(10_000).lines(),
-    () => true,
+    (lines) => lines,
     null,
     (lines) => sizes.push(lines.length),
   );
   expect(Math.max(...sizes)).toBeLessThan(5_000);
   expect(sizes.reduce((sum, size) => sum + size)).toBe(30_002);
+});
+
+const lineOf = (line: string): HistoryLine => ({
+  timeMs: 1,
+  name: 'web',
+  stream: 'o',
+  bytes: Buffer.from(`${line}\n`),
+});
+
+it('a pattern with a repeated group gets one time limit for many lines', async () => {
+  using limits = vi.spyOn(Script.prototype, 'runInContext');
+  const lines = Array.from({ length: 1_000 }, (_, at) => lineOf(at % 2 === 0 ? `from 10.0.0.${at}` : 'none'));
+  const shown: HistoryLine[] = [];
+  await showLines(lines, wantedLines(0, { grep: /(\d+\.){3}\d+/ }), null, (some) => shown.push(...some));
+  expect(shown).toHaveLength(500);
+  // A busy machine may interrupt a batch, which then goes on.
+  expect(limits.mock.calls.length).toBeLessThan(50);
 });

@@ -102,7 +102,7 @@ async function attachLive(
   const wanted = wantedLines(0, flags);
   const followed = await followLines(address, names, (record) => {
     const line = lineOf(record);
-    if (line === null || !wanted(line)) return;
+    if (line === null || wanted([line]).length === 0) return;
     if (wantsJson(flags)) {
       process.stdout.write(`${record}\n`);
       return;
