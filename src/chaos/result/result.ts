@@ -294,6 +294,8 @@ interface CheckDetails {
   readonly backAfterMs?: number;
   /** Set if a probe was watched well past its limit, and did not come back. */
   readonly staysDown?: true;
+  /** Set if some attempts have succeeded during the outage that has failed a probe. */
+  readonly isIntermittent?: true;
   /** Set if a kept connection has refused two writes after the limit, which a busy machine does not explain. */
   readonly isCertain?: true;
   /** The process that makes the first call of a failed action, if that is known. */

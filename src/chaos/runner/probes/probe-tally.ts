@@ -277,6 +277,7 @@ export class ProbeTally {
     readonly failure?: AttemptFailure;
     readonly backAfterMs?: number;
     readonly staysDown?: true;
+    readonly isIntermittent?: true;
   } {
     const { outageMs, goodPercent } = this.#probe.limits;
     if (this.#first === null || (this.#outageProblem() ?? this.#shareProblem()) === null)
@@ -286,7 +287,7 @@ export class ProbeTally {
     const { fromMs, toMs, isOverdue } = outage;
     const failure = this.#lastingFailure(outage);
     const when = { fromMs, toMs: Math.min(toMs, fromMs + (outageMs ?? Number.POSITIVE_INFINITY)) };
-    if (!isOverdue) return { code: 'outage', when, failure };
+    if (!isOverdue) return { code: 'outage', when, failure, ...(outage.intermittent && { isIntermittent: true }) };
     return {
       code: 'not-recovered',
       when,

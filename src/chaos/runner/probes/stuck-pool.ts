@@ -1,6 +1,6 @@
 /**
- * Judges a probe of an application whose pool has stayed partly read-only after `stale-primary`. Each writable connection
- * ends the probe's outage, so no single outage exceeds the limit, although writes fail for good. Pure.
+ * Judges a probe of an application whose pool has stayed partly read-only after `stale-primary`. The probe may meet the
+ * read-only connections so rarely that no outage exceeds the limit, although writes fail for good. Pure.
  *
  * Example: the fault heals at 3 s, `outage` is 6 s, and a read-only connection is still open in the end.
  *
@@ -34,9 +34,10 @@ export function isStuckSince(calls: readonly CallFacts[], sinceMs: number): bool
   return calls.some(({ readOnly }) => (readOnly?.stuck?.twiceSinceMs ?? 0) > sinceMs);
 }
 
-/** Fails a passed probe that has failed again later than `outageMs` after the heal. */
+/** Blames the pool for a probe that works in between, but has failed again later than `outageMs` after the heal. */
 export function withStuckPool(report: ProbeReport, outageMs: number | null, pool: StuckPool | null): ProbeReport {
-  if (pool === null || outageMs === null || report.verdict.outcome !== 'passed') return report;
+  const worksInBetween = report.verdict.outcome === 'passed' || report.verdict.isIntermittent === true;
+  if (pool === null || outageMs === null || !worksInBetween) return report;
   const when = report.result.bad.find(({ toMs }) => toMs > pool.healMs + outageMs);
   if (when === undefined) return report;
 
@@ -44,5 +45,6 @@ export function withStuckPool(report: ProbeReport, outageMs: number | null, pool
   const detail =
     `some requests still fail ${durationText(when.toMs - pool.healMs)} after the heal, more than ${durationText(outageMs)}, ` +
     `and ${caller} has kept a read-only connection to ${server}; ${report.verdict.detail}`;
-  return { ...report, verdict: { outcome: 'failed', code: 'not-recovered', detail, when, staysDown: true } };
+  const { failure } = report.verdict;
+  return { ...report, verdict: { outcome: 'failed', code: 'not-recovered', detail, when, failure, staysDown: true } };
 }
