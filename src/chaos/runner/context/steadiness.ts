@@ -41,7 +41,12 @@ export class Steadiness {
 
   /** Whether no failure is pending, and attempts too slow for a whole stretch have succeeded for this long. */
   isFlawless(ms: number): boolean {
-    return !this.isPending && this.#successes >= roundAttempts && this.#successesMs >= ms;
+    return !this.isPending && this.hasWorkedFor(ms);
+  }
+
+  /** Whether the successes since the last failure have reached each member, and have taken this long. */
+  hasWorkedFor(ms: number): boolean {
+    return this.#successes >= roundAttempts && this.#successesMs >= ms;
   }
 
   /** Whether an attempt has failed, and no steady stretch has followed yet. */

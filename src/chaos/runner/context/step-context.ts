@@ -83,6 +83,8 @@ export class StepContext {
   readonly lostProbes = new Map<string, { readonly patienceMs: number; readonly failedMs: number }>();
   /** The probes that have failed since the last fault began, and have not stayed up since, with their `outage`. */
   readonly pendingProbes = new Map<string, { readonly limitMs: number; readonly isViolated: boolean }>();
+  /** The probes with `put` whose attempt is under way, with their `outage`. Each attempt has another object. */
+  readonly awaitedChanges = new Map<string, { readonly limitMs: number }>();
   /** By name: whether a probe that faults do not excuse any more has neither come back nor missed its limit yet. */
   readonly recoveringProbes = new Map<string, () => boolean>();
   /** The URL, port or command of each `expect` that a step has met, and the time of its good response. */
@@ -229,7 +231,10 @@ export class StepContext {
    * would end intermittent failures before they count. A fault whose `for` is below a probe's limit is short on purpose.
    */
   async untilProbesDecide(forMs = Number.POSITIVE_INFINITY): Promise<void> {
+    // An application that throttles its changes delays the next write, which then meets only the rest of the fault.
+    const changes = [...this.awaitedChanges].filter(([, { limitMs }]) => limitMs < forMs);
     const areDecided = () =>
+      changes.every(([name, change]) => this.awaitedChanges.get(name) !== change) &&
       this.pendingProbes.values().every(({ limitMs, isViolated }) => isViolated || limitMs >= forMs);
     await pollUntil(areDecided, { timeoutMs: Number.POSITIVE_INFINITY, signal: this.interrupted, clock: this.clock });
   }

@@ -67,7 +67,7 @@ export class ChangeProbe {
     for (;;) {
       const attempt = await look(signal);
       if (attempt.result.type === 'passed' && attempt.result.body.includes(id)) return attempt;
-      if (attempt.answeredMs > endMs || signal.aborted) return { ...attempt, result: missed(key, attempt.result) };
+      if (attempt.answeredMs > endMs || signal.aborted) return { ...attempt, result: missed(key, id, attempt.result) };
       await pause(pollMs, signal, clock);
     }
   }
@@ -78,9 +78,13 @@ export class ChangeProbe {
   }
 }
 
-function missed(key: string, last: AttemptResult): AttemptFailure {
+function missed(key: string, id: string, last: AttemptResult): AttemptFailure {
   const start = `the last change of ${key} has not arrived`;
   return last.type === 'passed'
-    ? { type: 'unavailable', code: 'content', message: `${start}: the check shows ${quoted(last.body.trim())}` }
+    ? {
+        type: 'unavailable',
+        code: 'content',
+        message: `${start}: the check shows ${quoted(last.body.trim())}, without ${id}`,
+      }
     : { ...last, type: 'unavailable', message: `${start}: ${last.message}` };
 }

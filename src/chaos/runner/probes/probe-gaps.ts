@@ -12,8 +12,9 @@ export interface ProbeGap extends Span {
   readonly isInterval?: boolean;
 }
 
-/** A good response is delayed if it takes twice as long as the fastest good response, and this much more. */
+/** A good response is delayed if it takes twice as long as the fastest one, or a second longer, and this much more. */
 const delayMinMs = 200;
+const variationMaxMs = 1_000;
 /** An interval of this length can contain a whole failover. */
 const intervalMinMs = 1_000;
 
@@ -39,7 +40,8 @@ export class ProbeGaps {
     if (this.#downSinceMs !== null)
       this.#gaps.push({ fromMs: this.#downSinceMs, toMs: answeredMs, lastGoodMs: this.#lastGoodMs });
     // A request to a paused server does not fail if the heal comes before the request's timeout.
-    else if (tookMs >= 2 * this.#fastestMs + delayMinMs) this.#gaps.push({ fromMs: askedMs, toMs: answeredMs });
+    else if (tookMs >= this.#fastestMs + Math.min(this.#fastestMs, variationMaxMs) + delayMinMs)
+      this.#gaps.push({ fromMs: askedMs, toMs: answeredMs });
     else if (askedMs - this.#lastResponseMs >= intervalMinMs)
       this.#gaps.push({ fromMs: this.#lastResponseMs, toMs: answeredMs, isInterval: true });
     this.#lastResponseMs = answeredMs;

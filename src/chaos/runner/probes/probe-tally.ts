@@ -19,7 +19,7 @@ export const comebackMs = 10_000;
 /** A probe is said to have never come back only if it was watched for this long beyond its limit. */
 export const lingerMinMs = 5_000;
 
-/** A heal waits no longer for the stretch of a slow probe that has not failed. */
+/** A slow probe needs no longer stretch if it has not failed, or has missed its limit anyway. */
 const flawlessMs = 10_000;
 /** The longest intervals of a probe that has yet to stay up: after a success, and after a failure. */
 const hurriedMs = { good: 100, bad: 500 };
@@ -100,7 +100,9 @@ export class ProbeTally {
 
   /** Whether the probe has failed in this disruption, and has not stayed up since. */
   get isPending(): boolean {
-    return this.#disruption !== null && this.#steadiness.isPending;
+    // No verdict depends on the stretch of a probe that has missed its limit.
+    const isBack = this.isViolated && this.#steadiness.hasWorkedFor(flawlessMs);
+    return this.#disruption !== null && this.#steadiness.isPending && !isBack;
   }
 
   /** Whether the probe has stayed up in this disruption, or need not. */

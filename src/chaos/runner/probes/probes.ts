@@ -37,6 +37,7 @@ type ProbesContext = ProbeContext &
     | 'unprovenProbes'
     | 'lostProbes'
     | 'pendingProbes'
+    | 'awaitedChanges'
     | 'recoveringProbes'
     | 'metExpectations'
     | 'recoveriesMs'
@@ -179,7 +180,11 @@ export class Probes {
         };
         const recovery = new ProbeRecovery(probe, context.stalls);
         this.#recoveries.set(probe.name, recovery);
-        const attempt = (signal: AbortSignal) => recovery.follow(context.clock.monotonicMs(), probe.attempt(signal));
+        const attempt = (signal: AbortSignal) => {
+          const limitMs = probe.limits.outageMs ?? probe.timeoutMs;
+          if (probe.put !== undefined) context.awaitedChanges.set(probe.name, { limitMs });
+          return recovery.follow(context.clock.monotonicMs(), probe.attempt(signal));
+        };
         const polled = pollProbe({ ...probe, attempt }, context, {
           ...options,
           ...fairness,
@@ -190,6 +195,7 @@ export class Probes {
         }).finally(() => {
           this.#decided.add(probe.name);
           context.pendingProbes.delete(probe.name);
+          context.awaitedChanges.delete(probe.name);
           probe.close?.();
           asked();
         });
@@ -199,7 +205,8 @@ export class Probes {
   }
 
   #onProgress({ name, limits }: BoundProbe, progress: ProbeProgress): void {
-    const { lostProbes, pendingProbes } = this.#context;
+    const { lostProbes, pendingProbes, awaitedChanges } = this.#context;
+    awaitedChanges.delete(name);
     this.#progress.set(name, progress);
     if (progress.isPending) pendingProbes.set(name, { limitMs: limits.outageMs ?? 0, isViolated: progress.isViolated });
     else pendingProbes.delete(name);

@@ -30,7 +30,9 @@ export async function waitFor(
       : checkOf(until, context.clock.now());
   let lost: string | undefined;
   let crashed: string | undefined;
+  let hasAwaitedProbe = false;
   const look = (now: Observation) => {
+    hasAwaitedProbe ||= context.pendingProbes.size > 0;
     // Without a heal to come, the verdict is known, and the rest of the timeout would only delay the result.
     if (until === 'recovered' && now.faults.every(({ healsMs }) => healsMs === null)) lost = lostProbe(context);
     const problem = lost === undefined ? problemOf(now) : null;
@@ -50,8 +52,9 @@ export async function waitFor(
 
   if (until === 'recovered') context.recoveriesMs.push(context.clock.monotonicMs());
   const now = context.run.observer.observation();
-  const exceptions = until === 'recovered' ? unrecovered(now) : [];
-  return { outcome: 'passed', detail: [`after ${tookMs} ms${reached(until, now)}`, ...exceptions].join('; ') };
+  const clauses =
+    until === 'recovered' ? [...(hasAwaitedProbe ? ['the probes have stayed up'] : []), ...unrecovered(now)] : [];
+  return { outcome: 'passed', detail: [`after ${tookMs} ms${reached(until, now)}`, ...clauses].join('; ') };
 }
 
 /** Describes a probe that has been down for so long since the last heal that it is not expected back. */

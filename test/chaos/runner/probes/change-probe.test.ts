@@ -37,7 +37,7 @@ function newProbe() {
   return { stack, attempt };
 }
 
-const missed = 'the last change of colour has not arrived: the check shows "v101"';
+const missed = 'the last change of colour has not arrived: the check shows "v101", without 102';
 
 it('succeeds if a change arrives within the limit, however slowly', async () => {
   const { stack, attempt } = newProbe();

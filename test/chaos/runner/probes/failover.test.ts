@@ -28,6 +28,8 @@ interface Stack {
   readonly needed?: number;
   /** Every third request takes 2 s and fails: while a member is down, or from then on for good. */
   readonly losesEveryThird?: 'meanwhile' | 'for good';
+  /** How long a good response takes. The default is 5 ms. */
+  readonly responseMs?: number;
   /** The keys of the probe. */
   readonly probe?: string;
 }
@@ -83,6 +85,7 @@ async function run(text: string, stack: Stack) {
     if (losesEveryThird !== undefined && isLosing && ++requests % 3 === 0)
       return pause(2_000, never, clock).then(() => 1);
     const works = () => !down.has(clock.now() < usedFromMs ? 'a' : 'b') && members.length - down.size >= needed;
+    if (stack.responseMs !== undefined) await pause(stack.responseMs, never, clock);
     do await pause(5, never, clock);
     while (hangs && !works());
     return Number(!works());
@@ -314,4 +317,34 @@ describe('an application that loses every third request while a follower is down
 it('waits for the recovery after the heal, although the probe has missed its limit long before', async () => {
   const text = `steps: [{ fault: kill a }, { wait: 20s }, { fault: heal --all }, { wait: recovered }]`;
   expect(await run(text, stuck)).toMatchObject({ outcome: 'failed', last: { outcome: 'passed' } });
+});
+
+it('waits only briefly for a slow probe that has missed its limit, and says what it has waited for', async () => {
+  const text = 'steps: [{ fault: kill a, for: 12s }, { wait: healed }, { wait: recovered }]';
+  const { outcome, last } = await run(text, { ...stuck, responseMs: 2_000 });
+  expect([outcome, last?.detail]).toEqual(['failed', expect.stringContaining('the probes have stayed up')]);
+  expect((last?.endMs ?? 0) - (last?.startMs ?? 0)).toBeLessThan(15_000);
+});
+
+it('says that no failover was tested if the heal has released a slow probe', async () => {
+  const stack = { ...stuck, hangs: true, responseMs: 4_000 };
+  const { outcome, detail } = await run('steps: [{ wait: 2s }, { fault: kill a, for: 5s }]', {
+    ...stack,
+    probe: 'every: 100ms, outage: 10s',
+  });
+  expect([outcome, detail]).toEqual(['passed', expect.stringContaining(untested)]);
+});
+
+it('holds the fault of a trial until the change that is under way has arrived or is overdue', async () => {
+  const { clock, run: observed } = new FakeCluster();
+  const options = { clock, interrupted: new AbortController().signal, scenario: scenarioOf('load: false') };
+  const context = new SimulatedContext(observed as unknown as SimulatedRun, options, async () => 0);
+  context.awaitedChanges.set('fresh', { limitMs: 10_000 });
+  clock.after(3_000, () => context.awaitedChanges.set('fresh', { limitMs: 10_000 }));
+  const heldMs = async (forMs: number) => {
+    const fromMs = clock.monotonicMs();
+    await clock.run(context.untilProbesDecide(forMs));
+    return Math.round((clock.monotonicMs() - fromMs) / 1_000);
+  };
+  expect([await heldMs(1_000), await heldMs(12_000)]).toEqual([0, 3]);
 });
