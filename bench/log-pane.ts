@@ -103,7 +103,12 @@ async function run(title: string, seconds: number, prepare: (pane: LogPane) => v
     if (!keymap.ok) throw new Error('the defaults are keys');
     const pane = new LogPane({
       history: { folder, unfinished: () => [] },
-      host: { changed: () => {}, copy: () => {}, report: () => {}, handOver: (show) => show() },
+      host: {
+        changed: () => {},
+        copy: () => {},
+        report: () => {},
+        handOver: (show) => show(new AbortController().signal),
+      },
       keymap: keymap.value,
       named: [],
       processes: () => names.map((name, colourIndex) => ({ name, colourIndex })),

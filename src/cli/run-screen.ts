@@ -33,7 +33,7 @@ export interface RunScreen {
   open(run: Run, onQuit: () => void): Promise<void>;
   /** Settles when the pager that owns the terminal exits. Null if there is none. */
   lent(): Promise<void> | null;
-  /** Gives the terminal back. From now on, lines go to standard output. */
+  /** Stops a pager, and gives the terminal back. From now on, lines go to standard output. */
   close(): void;
   /** Resolves when standard error is flushed, or when the terminal has been blocked for this long. */
   flush(timeoutMs: number): Promise<void>;
@@ -75,22 +75,30 @@ export async function dashboardScreen(
   let closing: ClosingOutput | null = null;
   let closed = false;
   let hasFailed = false;
-  const close = () => {
-    if (closed) return;
-    closed = true;
-    load?.close();
-    dashboard?.close();
-    dashboard = null;
+  /** Resolves when a pager that was open at the close has exited, and the lines are released. */
+  let released = Promise.resolve();
+  const release = () => {
     // A user who has quit has seen the lines already, and a tour's members print nothing of interest.
     if (hasFailed || (isPlain && (closing?.needsLines() ?? true))) held.release();
     // These follow the lines, which take a turn to be written.
     void held.output.flush(1_000).then(() => errors.release());
+  };
+  const close = () => {
+    if (closed) return;
+    closed = true;
+    load?.close();
+    const lent = dashboard?.lent ?? null;
+    dashboard?.close();
+    dashboard = null;
+    if (lent === null) release();
+    else released = lent.then(release, release);
   };
   return {
     output: held.output,
     lent: () => dashboard?.lent ?? null,
     close,
     async flush(timeoutMs) {
+      await released;
       await held.output.flush(timeoutMs);
       errors.release();
       // The log history is complete by now.

@@ -21,7 +21,7 @@ export async function showDashboard(
   return new Promise<number>((resolve, reject) => {
     const close = (code: number) => {
       dashboard.close();
-      resolve(code);
+      resolve(Promise.allSettled([dashboard.lent]).then(() => code));
     };
     for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => close(signalCode(signal)));
     // Ctrl-C in a pager is meant for the pager.

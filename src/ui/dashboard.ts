@@ -147,7 +147,7 @@ export class Dashboard {
     });
   }
 
-  /** Gives the terminal back as it was. */
+  /** Gives the terminal back as it was. A program that owns the terminal is stopped: wait for `lent` before printing. */
   close(): void {
     if (this.#closing.signal.aborted) return;
     this.#stop();
@@ -215,11 +215,11 @@ export class Dashboard {
   }
 
   /** Hands the terminal to another program until it exits. */
-  async #handOver(run: () => Promise<void>): Promise<void> {
+  async #handOver(run: (closing: AbortSignal) => Promise<void>): Promise<void> {
     this.#screen.isOurs = false;
     this.#terminal.leave();
     try {
-      await run();
+      await run(this.#closing.signal);
     } finally {
       this.#lent = null;
       this.#guarded(() => {

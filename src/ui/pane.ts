@@ -51,7 +51,7 @@ export interface PaneHost {
   report(text: string): void;
   /**
    * Leaves the screen to another program until it ends. `run` is called with the terminal as it was before the dashboard. The dashboard
-   * comes back when its promise is settled.
+   * comes back when its promise is settled. `closing` aborts when the dashboard closes, and `run` must then stop the program.
    */
-  handOver(run: () => Promise<void>): Promise<void>;
+  handOver(run: (closing: AbortSignal) => Promise<void>): Promise<void>;
 }

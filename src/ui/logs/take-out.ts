@@ -32,8 +32,8 @@ export function copyCommand(view: LogView, host: PaneHost, named: readonly strin
 
 export function openPager(view: LogView, host: PaneHost, environment: EnvironmentVariables, colour: boolean): void {
   const text = view.pagerText(colour);
-  const show = async () => {
-    const shown = await runPager(pagerCommand(environment, text.line), text.pieces, environment);
+  const show = async (closing: AbortSignal) => {
+    const shown = await runPager(pagerCommand(environment, text.line), text.pieces, environment, closing);
     if (!shown.ok) host.report(shown.error);
   };
   host.handOver(show).catch((error: unknown) => host.report(`cannot open the pager: ${String(error)}`));

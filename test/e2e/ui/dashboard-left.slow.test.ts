@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { isAlive } from '../../../src/supervisor/process/alive.ts';
 import { sweep } from '../../support/sweep.ts';
 import { type Tmux, timeoutMs, tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
 
@@ -166,6 +167,21 @@ describe.skipIf(skipped !== null)(`a terminal that the dashboard had${skipped ==
     await terminal.until('the dashboard', (screen) => screen.includes('━━ Logs'));
     // The shell around the pager has lived to the end, so the dashboard has waited.
     expect(pidOf('parent')).toBe(pidOf('dashboard'));
+  });
+
+  it('is given back by the pager, which ends with the run, before the last lines are printed', async () => {
+    const pager = join(place.cwd, 'less');
+    const leave = String.raw`trap 'printf "\033[?1049l"; exit' TERM`;
+    const script = String.raw`${leave}; echo $$ >pager.pid; printf '\033[?1049hready\n'; read answer </dev/tty`;
+    writeFileSync(pager, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    const terminal = await openPlain(`PAGER=${pager}`);
+    await terminal.type('4o');
+    await terminal.until('the pager', (screen) => screen.includes('ready'));
+    await signal('SIGTERM')();
+    await terminal.until('the shell', (screen) => /^echo icanon isig/m.test(screen));
+    expect(isAlive(pidOf('pager'))).toBe(false);
+    expect(await terminal.facts(modes)).toBe('0 1 0 1');
+    await terminal.until('the summary', (screen) => screen.includes('clusterctl: ran '));
   });
 
   it('is the pager while one is open, and then the dashboard again', async () => {

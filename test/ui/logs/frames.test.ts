@@ -49,7 +49,7 @@ beforeEach(() => {
   ]);
   pane = new LogPane({
     history: { folder, unfinished: () => [] },
-    host: { changed: () => {}, copy: () => {}, report: () => {}, handOver: (run) => run() },
+    host: { changed: () => {}, copy: () => {}, report: () => {}, handOver: (run) => run(new AbortController().signal) },
     keymap,
     named: [],
     processes: () =>

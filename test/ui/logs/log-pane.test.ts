@@ -32,7 +32,7 @@ class Driver {
         changed: () => this.#changed(),
         copy: (text) => this.copied.push(text),
         report: (text) => this.said.push(text),
-        handOver: (run) => run(),
+        handOver: (run) => run(new AbortController().signal),
       },
       keymap: keymapWith(keys),
       named: ['-f', 'Procfile.dev'],
