@@ -4,7 +4,6 @@ import { type Qualifier, qualifier } from '../base/qualifier.ts';
 import { describeInherited, inheritedReferences, type Reference } from '../supervisor/env-file/inherited.ts';
 import { theEnvironment } from '../supervisor/env-file/merge.ts';
 import { defaultEnvRules, laterWins } from '../supervisor/env-file/rules.ts';
-import { mentionedIn } from '../supervisor/env-file/template.ts';
 import type { RunPlan } from './plan.ts';
 import { processSettings } from './process-settings.ts';
 import { ownEnvFiles, withEnvRules } from './read-config.ts';
@@ -25,7 +24,10 @@ export function inheritedWarnings(plan: RunPlan): readonly Qualifier[] {
   });
 }
 
-/** Returns what the `env` and the `envFile` of each process refer to, except for the variables that the process sets itself. */
+/**
+ * Returns what the `envFile` of each process refers to, except for the variables that the process sets itself. In `env`, a reference to
+ * a variable of an env file stays text.
+ */
 function referencesOfProcesses({ planned, config, options, fileVariables }: RunPlan): readonly Reference[] {
   return planned.specs.flatMap((spec) => {
     const { all } = processSettings(spec, config, options);
@@ -33,8 +35,7 @@ function referencesOfProcesses({ planned, config, options, fileVariables }: RunP
     // The plan has reported the problems of these files.
     const own =
       all.envFiles.length === 0 ? null : readOwnEnvFiles(choice, fileVariables, () => {}, { isNeeded: () => false });
-    const ofSettings = Object.entries(all.env).map(([key, text]) => ({ key, builtFrom: mentionedIn(text ?? '') }));
-    return [...(own?.ok ? own.value : []), ...ofSettings].map(({ key, builtFrom = [] }) => ({
+    return (own?.ok ? own.value : []).map(({ key, builtFrom = [] }) => ({
       key,
       builtFrom: builtFrom.filter((name) => !Object.hasOwn(all.env, name)),
     }));

@@ -20,10 +20,11 @@ it('start says once which values an inherited variable changes, and shows no val
   const files = {
     '.env': dotenv,
     'own.env': 'QUEUE=${NAME}_jobs\n',
+    // BUCKET gets this text as it is.
     'clusterctl.yaml': 'processes: { a: { envFile: own.env }, b: { env: { BUCKET: $NAME-files } } }',
   };
   expect((await clusterctl('start -b auto', files, { NAME: 'laptop' })).warnings).toEqual([
-    'clusterctl: .env:1: warning: the NAME of your environment overrides this line, and changes DATABASE_URL, QUEUE, BUCKET: unset NAME, or rename it in the file',
+    'clusterctl: .env:1: warning: the NAME of your environment overrides this line, and changes DATABASE_URL, QUEUE: unset NAME, or rename it in the file',
   ]);
 });
 
