@@ -9,7 +9,7 @@ import { exitCode } from './exit-codes.ts';
 import { PrivateModes } from './private-modes.ts';
 
 /** Ctrl-], as in the dashboard and in telnet. */
-const leaveKey = '\x1d';
+export const leaveKey = '\x1d';
 
 /** Resolves to the exit code when somebody has pressed Ctrl-], which does not end the process, or when it has ended. */
 export async function connectTerminal({ address }: ControlTarget, name: string): Promise<number> {

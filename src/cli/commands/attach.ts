@@ -24,7 +24,7 @@ import { followHistory } from '../follow-history.ts';
 import { type HistoryLine, printLines, styleOf, wantedLines } from '../merged-history.ts';
 import { wantsJson } from '../output.ts';
 import { lineFlags, styleFlags, targetFlags } from '../shared-flags.ts';
-import { sendTypedLines } from '../typed-lines.ts';
+import { sendTypedLines, warnOfUnsentInput } from '../typed-lines.ts';
 
 /** The delay between two polls of the growing files. */
 const intervalMs = 50;
@@ -57,6 +57,7 @@ export async function attach(given: readonly string[], flags: OwnValues): Promis
   const unknown = names.find((name) => !processes.some((process) => isCalled(process, [name])));
   if (unknown !== undefined) return failed(unknownProcessText(unknown, processes));
 
+  const detach = () => process.exit(exitCode.ok);
   using typing = new DisposableStack();
   if (process.stdin.isTTY && process.stdout.isTTY && !wantsLines(flags)) {
     const named = processes.filter((process) => names.length === 0 || isCalled(process, names));
@@ -65,10 +66,17 @@ export async function attach(given: readonly string[], flags: OwnValues): Promis
     const asking = named.find(({ tty }) => tty);
     if (only?.tty === true) return connectTerminal(target.value, only.name);
     // In the background, reading the terminal would suspend this process.
-    if (only !== undefined && named.length === 1 && !isInBackground()) typing.use(sendTypedLines(address, only.name));
+    if (only !== undefined && named.length === 1 && !isInBackground())
+      typing.use(
+        sendTypedLines(address, only.name, () => {
+          // The terminal has echoed the key.
+          process.stdout.write('\n');
+          detach();
+        }),
+      );
     else if (asking !== undefined) complain(`clusterctl attach ${asking.name} lets you type into ${asking.name}`);
-  }
-  process.once('SIGINT', () => process.exit(exitCode.ok));
+  } else if (names.length === 1 && !wantsLines(flags)) warnOfUnsentInput(names.join());
+  process.once('SIGINT', detach);
   if (status.history === null) return await attachLive(target.value, names, flags);
   let over = false;
   void supervisorGone(address).then(() => {

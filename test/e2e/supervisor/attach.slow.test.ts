@@ -1,7 +1,8 @@
+import { once } from 'node:events';
 import { appendFileSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { join } from 'node:path';
-import { execaSync } from 'execa';
+import { execa, execaSync } from 'execa';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type Run, workplace } from '../supervisor-harness.ts';
 
@@ -38,7 +39,24 @@ describe('clusterctl attach', () => {
     await supervisor.seen(/up/);
     const attached = clusterctl(['attach']);
     await attached.seen(/up/);
+    // Runs attach in a shell, and resolves when it has printed a line.
+    const inShell = async (line: string) => {
+      const shell = execa('sh', ['-c', line, place.installation.bin], {
+        cwd,
+        env: { XDG_RUNTIME_DIR: join(place.installation.folder, 'run') },
+      });
+      await once(shell.stdout, 'data');
+      return { shell };
+    };
+    const piped = await inShell('echo hi | { "$0" attach a; cat; }');
+    const empty = await inShell('"$0" attach a </dev/null');
     await supervisor.endBy('SIGINT');
+    // The input is left for the rest of the script.
+    expect(await piped.shell).toMatchObject({
+      stdout: expect.stringMatching(/\nhi$/),
+      stderr: 'clusterctl: standard input is not sent to a, because it is not a terminal',
+    });
+    expect((await empty.shell).stderr).toBe('');
     expect(await attached.ended).toEqual({ code: 0, signal: null });
     expect(attached.lines.slice(-2)).toEqual(['a | bye', 'a | exited with code 3']);
   });

@@ -165,6 +165,10 @@ it.each([
   onTestFinished(() => void run.kill());
   await once(run.stdout, 'data');
   const attach = { file: bin, args: ['attach', 'ask'], cwd, env: environmentIn(cwd), columns: 80, rows: 24 };
+  const detached = new DashboardTerminal(attach);
+  await detached.shows(/Name\?/);
+  detached.type('Eve\x1d');
+  expect(await detached.ended).toBe(0);
   const terminal = new DashboardTerminal(attach);
   await terminal.shows(/Name\?/);
   terminal.type('Bobb\x7f\r');
