@@ -6,7 +6,7 @@
 // - etcdctl.js and etcdutl.js run etcd's tools in the same way.
 // - index.js is what programs import.
 // - shims/ has these programs under their usual names, for people and for the end of the PATH of supervised processes, so that the tools
-//   that users have of their own come first. path-first/ has only etcd, for the beginning of that PATH.
+//   that users have of their own come first. It also has clusterctl. path-first/ has only etcd, for the beginning of that PATH.
 // - node.sh chooses the Node for bin/clusterctl and the shims, and node-path names the Node of this build for it.
 // - *.c and *.h are the sources of the tap, the sandbox and the disk tracer, which a run compiles when it needs them.
 // - THIRD-PARTY-LICENSES.txt has the licences of all bundled packages.
@@ -224,6 +224,8 @@ for (const shim of ['path-first/etcd', 'shims/etcd', 'shims/etcdctl', 'shims/etc
   await copyFile(join(root, 'scripts', 'shim.sh'), join(dist, shim));
   await chmod(join(dist, shim), 0o755);
 }
+await copyFile(join(root, 'scripts', 'command-shim.sh'), join(dist, 'shims', 'clusterctl'));
+await chmod(join(dist, 'shims', 'clusterctl'), 0o755);
 await copyFile(join(root, 'scripts', 'node.sh'), join(dist, 'node.sh'));
 if (elsewhere === undefined) await writeFile(join(dist, 'node-path'), `${process.execPath}\n`);
 for (const folder of ['src/faults/proxy/tap', 'src/faults/disk', `${privateServers}/sandbox`].map((name) =>

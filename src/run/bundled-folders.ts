@@ -1,4 +1,4 @@
-/** Finds the folders that have the bundled etcd and its tools under their usual names, for a PATH. */
+/** Finds the folders that have clusterctl, the bundled etcd and its tools under their usual names, for a PATH. */
 import { createHash } from 'node:crypto';
 import { mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -22,7 +22,7 @@ export function bundledFolders(): Result<BundledFolders, string> {
   if (!parent.ok) return parent;
   // All runs of this executable share the links, so none removes them.
   const folder = join(parent.value, `${createHash('sha256').update(process.execPath).digest('hex').slice(0, 16)}.bin`);
-  for (const link of links.map((name) => join(folder, name))) {
+  for (const link of ['clusterctl', ...links].map((name) => join(folder, name))) {
     try {
       mkdirSync(dirname(link), { recursive: true });
       symlinkSync(process.execPath, link);

@@ -29,6 +29,14 @@ describe('the launcher', () => {
     expect(run.lines).toContain(`a | ${run.child.pid}`);
   });
 
+  it('is found by an entry, although it is not on the PATH of the run', () => {
+    procfile('v: clusterctl --version\n');
+    const bin = join(import.meta.dirname, '../../../bin/clusterctl');
+    const env = { PATH: '/usr/bin:/bin', XDG_RUNTIME_DIR: join(place.installation.folder, 'run') };
+    const { stdout } = execaSync(bin, ['start', '-b', 'auto'], { cwd: place.cwd, env, reject: false });
+    expect(stdout).toContain(`v | clusterctl ${version}`);
+  });
+
   it('says how to build what is not built', async () => {
     mkdirSync(join(place.cwd, 'bin'));
     writeFileSync(join(place.cwd, 'bin/clusterctl'), readFileSync(place.installation.bin), { mode: 0o755 });
