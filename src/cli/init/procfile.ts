@@ -15,7 +15,7 @@ import type { Stack } from './stack.ts';
 
 /** Heroku and similar platforms run this entry once for each deployment, on a copy of the files. Here it would change the checkout itself. */
 const releaseEntry = 'release';
-const releaseNote = `${releaseEntry} is meant for deployments, and may change files or data: the setting autostart: false disables it; to run it once: clusterctl start ${releaseEntry}`;
+const releaseNote = `${releaseEntry} is meant for deployments, and may change files or data: the setting autostart: false disables it; to run it once: clusterctl start ${releaseEntry}, or during a run clusterctl run start ${releaseEntry}`;
 
 export function fromProcfile(file: string, content: string): Result<Stack, readonly Problem[]> {
   const { entries, problems } = parseProcfile(file, content);

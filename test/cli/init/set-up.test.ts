@@ -258,5 +258,7 @@ it.each([
 it('does not enable the release entry of a Procfile for Heroku, and says how to run it once', () => {
   const { processes, notCarriedOver } = stackOf({ Procfile: 'web: serve\nrelease: : > .env' });
   expect(processes.map(({ settings }) => settings)).toEqual([{}, { autostart: false, ready: 'finished' }]);
-  expect(notCarriedOver).toContainEqual(expect.stringMatching(/^Procfile: release .*clusterctl start release/));
+  expect(notCarriedOver).toContainEqual(
+    expect.stringMatching(/^Procfile: release .*clusterctl start release, or .* run start release$/),
+  );
 });
