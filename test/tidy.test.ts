@@ -416,7 +416,7 @@ const pureFolders = [
   'src/ui/tour',
   ...[
     'campaigns',
-    'capped-lag',
+    'current-lag',
     'claims',
     'cluster-progress',
     'declared-leadership',

@@ -203,6 +203,8 @@ export const leaderCutOff: Observation = {
         healthMs: null,
         clientError: leaderless,
         commitsPerSecond: 0,
+        raftIndex: 19_633,
+        appliedIndex: 19_633,
         lag: [0, 0, 40, 180, 420, 800],
       }),
     }),

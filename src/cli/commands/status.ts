@@ -5,8 +5,8 @@ import { plainText } from '../../base/plain-text.ts';
 import { qualifier } from '../../base/qualifier.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
-import { withCappedLag } from '../../supervisor/observe/capped-lag.ts';
 import { alarmWarnings, removedMembers, slowStopNotes } from '../../supervisor/observe/cluster-progress.ts';
+import { withCurrentLag } from '../../supervisor/observe/current-lag.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { bytesText, countText, latencyText } from '../../supervisor/observe/format.ts';
 import {
@@ -181,7 +181,7 @@ export function etcdLines(observation: Observation): string[] {
   return [
     ...tableLines([
       columns,
-      ...etcds.map((process) => memberRow(process, withCappedLag(process.member, observation), names)),
+      ...etcds.map((process) => memberRow(process, withCurrentLag(process.member, observation), names)),
     ]),
     ...alarmWarnings(observation),
     ...etcds.flatMap(silenceOf),

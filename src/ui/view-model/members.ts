@@ -2,6 +2,7 @@
 
 import { displayWidth } from '../../base/display-width.ts';
 import type { RefusalReason } from '../../etcd/admin-protocol.ts';
+import { withCurrentLag } from '../../supervisor/observe/current-lag.ts';
 import { ageText, bytesText, countText, latencyText, percentText, sparkline } from '../../supervisor/observe/format.ts';
 import {
   isEtcd,
@@ -97,7 +98,8 @@ const columns: readonly Column[] = [
     align: 'right',
     priority: 85,
     widthMax: sparkWidth + 6,
-    cell: memberCell(({ lag }) => {
+    cell: memberCell((member, observation) => {
+      const { lag } = withCurrentLag(member, observation);
       const last = lag.at(-1);
       if (last === undefined) return null;
       return span(`${sparkline(lag, sparkWidth)} ${countText(last).padStart(3)}`, last > lagWarn ? 'warn' : 'text');
@@ -289,9 +291,9 @@ function columnsFor(processes: readonly ProcessFacts[]): readonly Column[] {
 }
 
 /** Makes a cell from the facts about a member. It is a dash if the process is none, or if the fact is unknown. */
-function memberCell(cell: (member: MemberFacts) => Span | null): Column['cell'] {
-  return ({ member, state }) => {
-    const known = member === null || state === 'stopped' ? null : cell(member);
+function memberCell(cell: (member: MemberFacts, observation: Observation) => Span | null): Column['cell'] {
+  return ({ member, state }, observation) => {
+    const known = member === null || state === 'stopped' ? null : cell(member, observation);
     return known ?? nothing;
   };
 }

@@ -2,7 +2,6 @@
  * Makes a past moment agree with itself. The facts about processes are samples, whereas events and messages are exact, so at the moment of
  * a step the last sample does not show it yet. Pure.
  */
-import { withCappedLag } from '../../supervisor/observe/capped-lag.ts';
 import {
   type MemberFacts,
   type MessageFacts,
@@ -31,7 +30,7 @@ export function agreedMoment(observation: Observation): Observation {
     // A live run names the sender by its member id, and a recording by its process.
     const sent = observation.messages.filter(({ from }) => from === member.memberId || from === name);
     const agreed = withRole(name, withTerm(member, sent), observation);
-    return { ...process, member: withCappedLag(withVote(agreed, member.term, sent), observation) };
+    return { ...process, member: withVote(agreed, member.term, sent) };
   });
   const clusters = observation.clusters?.map((cluster) => {
     const last = observation.events.findLast((event) => isAboutLeader(event) && event.cluster === cluster.name);

@@ -300,3 +300,19 @@ it.each([
   const [row = null] = membersView({ ...calm, processes }, null, 80, 9, 'votes').rows;
   expect(text(row).includes('older log')).toBe(isShown);
 });
+
+it.each([
+  [35, '50'],
+  [80, '5'],
+  [85, '0'],
+])('a member at index %i of 85 has a lag of %s, after a sample of 43', (raftIndex, lag) => {
+  const processes = [
+    facts(0, { member: member(0, { raftIndex, lag: [43] }) }),
+    facts(1, { member: member(1, { raftIndex: 85 }) }),
+    // It keeps up, but has reported earlier than the others.
+    facts(2, { member: member(2, { raftIndex: 80, lag: [0] }) }),
+    facts(0, { name: 'other', member: member(0, { raftIndex: 500, clusterId: 'another' }) }),
+  ];
+  const rows = membersView({ ...calm, processes }, 'etcd1', 60, 9).rows.map(text);
+  expect(rows.map((row) => row.trim().split(' ').at(-1))).toEqual([lag, '0', '0', '0']);
+});

@@ -130,16 +130,3 @@ describe.each([member(1).memberId ?? '', 'etcd2'])(
     });
   },
 );
-
-it.each([
-  [149, 0],
-  [140, 9],
-  [20, 88],
-])('a member at index %i of 149 has a lag of %i, after a sample of 88', (raftIndex, lag) => {
-  const processes = [
-    facts(0, { member: member(0, { raftIndex, lag: [40, 88] }) }),
-    facts(1, { member: member(1, { raftIndex: 149 }) }),
-    facts(2, { member: member(2, { raftIndex: 500, clusterId: 'another' }) }),
-  ];
-  expect(agreedMoment({ ...calm, processes, events: [] }).processes[0]?.member?.lag).toEqual([40, lag]);
-});
