@@ -5,7 +5,7 @@ set -euo pipefail
 folder=$1
 [ ! -x "$folder/bin/node" ] || exit 0
 mkdir -p "$folder/bin"
-if installed=$(sh "$(dirname "$0")/node.sh" '' -p process.execPath 2> /dev/null); then
+if installed=$(sh "$(dirname "$0")/node.sh" --caller= -p process.execPath 2> /dev/null); then
   ln -sf "$installed" "$folder/bin/node"
   exit
 fi

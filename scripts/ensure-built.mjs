@@ -32,7 +32,7 @@ if (Number.parseInt(process.versions.node, 10) < 26) {
     console.error(`clusterctl: needs Node 26 or newer, this is ${process.versions.node}: set CLUSTERCTL_NODE to one`);
     process.exit(1);
   }
-  const words = [join(root, 'scripts', 'node.sh'), process.execPath, fileURLToPath(import.meta.url)];
+  const words = [join(root, 'scripts', 'node.sh'), `--caller=${process.execPath}`, fileURLToPath(import.meta.url)];
   process.exit(spawnSync('/bin/sh', words, { stdio: 'inherit' }).status ?? 1);
 }
 if (process.platform === 'win32') {

@@ -1,9 +1,10 @@
 # shellcheck shell=sh
 # Becomes the Node that runs clusterctl, with the arguments "$@". The PATH stays as it is, so the project keeps its own Node.
-# bin/clusterctl and the shims source this file, after they have set shim_dist to its folder. Other programs run `sh node.sh CALLER ARGUMENT…`.
-# CALLER is their own executable, which is no candidate: Bun and Deno put links to themselves on the PATH, under the name `node`.
+# bin/clusterctl and the shims source this file, after they have set shim_dist to its folder. Other programs run `sh node.sh --caller=PATH ARGUMENT…`.
+# That is their own executable, which is no candidate: Bun and Deno put links to themselves on the PATH, under the name `node`.
+# It has a prefix, because Deno inserts `run` after an argument that is its own path.
 if [ "${0##*/}" = node.sh ]; then
-  shim_dist=${0%/*} shim_caller=$1
+  shim_dist=${0%/*} shim_caller=${1#--caller=}
   shift
 fi
 

@@ -21,7 +21,7 @@ export function nodeCommand(dist: string, script: string, env: EnvironmentVariab
   const file = join(dist, script);
   return isNode() && Number.parseInt(process.versions.node, 10) >= nodeMajorMin
     ? [process.execPath, ...ownNodeFlags(env), file]
-    : ['/bin/sh', join(dist, 'node.sh'), process.execPath, ...resolverFlags(), file];
+    : ['/bin/sh', join(dist, 'node.sh'), `--caller=${process.execPath}`, ...resolverFlags(), file];
 }
 
 /** Yarn's Plug'n'Play loads its resolver through NODE_OPTIONS. Without it, the package for terminals is not found. */
