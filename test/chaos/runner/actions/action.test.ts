@@ -3,14 +3,16 @@ import { ok } from '../../../../src/base/result.ts';
 import { type ActionContext, ScenarioAction } from '../../../../src/chaos/runner/actions/action.ts';
 import { CallTracer } from '../../../../src/chaos/runner/actions/tracer.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
+import { pause } from '../../../../src/chaos/runner/waits.ts';
 import type { ActionPlan } from '../../../../src/chaos/scenario/scenario.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
-it('repeats an action for all of settleWithin after a stall, and then fails it', async () => {
-  const clock = new ManualClock({ stalls: [{ fromMs: 0, toMs: 2_000 }] });
+/** Repeats an action whose `settleWithin` is 500 ms. `works` gets the number of the execution, from 0. */
+async function repeated(clock: ManualClock, works: (count: number) => boolean) {
   const stalls = new Stalls(clock);
   stalls.start();
-  const context: Partial<ActionContext> = { clock, stalls, interrupted: new AbortController().signal };
+  const { signal } = new AbortController();
+  const context: Partial<ActionContext> = { clock, stalls, interrupted: signal };
   const action = new ScenarioAction(
     { name: 'save', settleWithinMs: 500 } as ActionPlan,
     [],
@@ -19,8 +21,32 @@ it('repeats an action for all of settleWithin after a stall, and then fails it',
   );
   vi.spyOn(action, 'untilListening').mockResolvedValue(ok(undefined));
   const execution = { id: 1, outcome: 'failed', isFaulted: false, fromMs: 0, toMs: 0 } as const;
-  const attempt = { type: 'unavailable', code: 'status', message: 'status 500' } as const;
-  vi.spyOn(action, 'run').mockResolvedValue({ execution, attempt, tookMs: 0, hang: null });
-  expect(await clock.run(action.runUntilSuccess())).toMatchObject({ outcome: 'failed', code: 'not-recovered' });
+  let executions = 0;
+  vi.spyOn(action, 'run').mockImplementation(async () => {
+    if (!works(executions++))
+      return {
+        execution,
+        attempt: { type: 'unavailable', code: 'status', message: 'status 500' },
+        tookMs: 0,
+        hang: null,
+      };
+    await pause(20, signal, clock);
+    return { execution, attempt: { type: 'passed', body: '' }, tookMs: 20, hang: null };
+  });
+  const failure = await clock.run(action.runUntilSuccess());
+  return { failure, executions };
+}
+
+it('repeats an action for all of settleWithin after a stall, and then fails it', async () => {
+  const clock = new ManualClock({ stalls: [{ fromMs: 0, toMs: 2_000 }] });
+  expect((await repeated(clock, () => false)).failure).toMatchObject({ outcome: 'failed', code: 'not-recovered' });
   expect(clock.monotonicMs()).toBe(2_500);
+});
+
+it('needs one success of an action, and a steady stretch after a failure', async () => {
+  expect(await repeated(new ManualClock(), () => true)).toEqual({ failure: null, executions: 1 });
+  expect(await repeated(new ManualClock(), (count) => count > 1)).toEqual({ failure: null, executions: 32 });
+  expect((await repeated(new ManualClock(), (count) => count % 3 > 0)).failure?.detail).toContain(
+    'every third execution failed',
+  );
 });

@@ -1,7 +1,11 @@
 /** The attempts of a probe with `put`, in virtual time. */
 import { expect, it } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
+import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
+import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
+import type { BoundProbe } from '../../../../src/chaos/runner/probes/bound-probe.ts';
 import { ChangeProbe } from '../../../../src/chaos/runner/probes/change-probe.ts';
+import { pollProbe } from '../../../../src/chaos/runner/probes/polled-probe.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 /** The application shows each value after `lagMs`, unless it `isDeaf`. The limit is 5 s. */
@@ -34,7 +38,7 @@ function newProbe() {
     const outcome = isSkipped ? 'skipped' : result.type === 'passed' ? 'passed' : result.message;
     return [outcome, Math.floor((answeredMs - askedMs) / 1_000)];
   }
-  return { stack, attempt };
+  return { stack, attempt, clock, probe };
 }
 
 const missed = 'the last change of colour has not arrived: the check shows "v101", without 102';
@@ -80,4 +84,26 @@ it('blames the application neither for a failed write, nor for a change that etc
     ['skipped', 0],
     ['passed', 0],
   ]);
+});
+
+it('has no outage while etcd refuses its writes for longer than the limit', async () => {
+  const { stack, clock, probe } = newProbe();
+  const bound: BoundProbe = {
+    type: 'polled',
+    name: 'fresh',
+    check: { type: 'exec', command: '' },
+    everyMs: 100,
+    timeoutMs: 1_000,
+    limits: { outageMs: 5_000, goodPercent: null, latency: null },
+    ports: [],
+    attempt: (signal) => probe.attempt(signal),
+  };
+  const ending = new AbortController();
+  clock.after(1_000, () => Object.assign(stack, { hasQuorum: false }));
+  clock.after(20_000, () => Object.assign(stack, { hasQuorum: true }));
+  clock.after(21_000, () => ending.abort());
+  const context = { clock, stalls: new Stalls(clock), faults: { timeline: new FaultTimeline() } };
+  const options = { startMs: 0, ending: ending.signal, interrupted: new AbortController().signal };
+  const { verdict } = await clock.run(pollProbe(bound, context, options));
+  expect(verdict).toMatchObject({ outcome: 'passed', detail: expect.stringContaining('faults excuse') });
 });

@@ -4,7 +4,7 @@ import { type Disruption, Disruptions } from '../../../../src/chaos/runner/fault
 import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';
 import { ProbeTally } from '../../../../src/chaos/runner/probes/probe-tally.ts';
 import { good, refused } from '../attempts.ts';
-import { FakeCluster } from '../clusters/fake-cluster.ts';
+import { FakeCluster, faultsOf } from '../clusters/fake-cluster.ts';
 
 const coverage = [{ what: 'attempts', phase: 'run', required: 0, seen: 0, advice: '' }] as const;
 const steady = '.'.repeat(30);
@@ -111,6 +111,21 @@ describe('a new disruption', () => {
       }),
     );
     expect(seen).toEqual([true, false, true, false]);
+  });
+
+  it('begins with each move of elections', () => {
+    const cluster = new FakeCluster();
+    const { run, clock } = cluster;
+    const { timeline } = new FaultWatch(run.observer, clock);
+    const [fault] = faultsOf('pause a', cluster.participants);
+    if (fault !== undefined) timeline.inject({ ...fault, type: 'elections' }, 0);
+    const disruptions = new Disruptions(timeline, run.observer, clock);
+    cluster.elect('a');
+    const seen = [disruptions.current(), disruptions.current()];
+    cluster.set('a', { role: 'follower' });
+    cluster.elect('b');
+    seen.push(disruptions.current());
+    expect([seen[0] === seen[1], seen[1] === seen[2]]).toEqual([true, false]);
   });
 
   it('begins with each cut of a flap', async () => {
