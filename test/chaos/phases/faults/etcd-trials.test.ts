@@ -9,6 +9,7 @@ import { learnedText } from '../../../../src/chaos/search/result.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { type EtcdUse, scratchKeys } from '../../../../src/faults/model/etcd-use.ts';
 import { etcdUse } from '../../../support/etcd-use.ts';
+import { liveProcess } from '../../../support/participants.ts';
 import { byCode } from '../limits.ts';
 import { call, faultPhaseOf, scenarioOf, shop } from './shop.ts';
 
@@ -57,6 +58,17 @@ it('fails the read after an event if a probe would notice the missed change', as
   const text = 'probes: { fresh: { put: colour, exec: cat colour, outage: 3s } }';
   const { words } = await planned({ features: ['watch'], readAfterEvent: 'Txn' }, text);
   expect(words).toContain(`call --link 'web>etcd' --match Txn --before '${cut} 6s'`);
+});
+
+it('takes one of the instances that share a lease offline with a member, for longer than the TTL', async () => {
+  const instances = ['vault.1', 'vault.2'];
+  const proposals = await faultPhaseOf(scenarioOf('load: false')).propose({
+    participants: [...shop.participants, ...instances.map((name) => liveProcess(name, { entry: 'vault' }))],
+    tasks: [],
+    calls: instances.map((name) => call(name, 'etcd1')),
+    etcdUses: instances.map((name) => etcdUse(name, { ttls: [15] })),
+  });
+  expect(proposals.map(({ trial }) => trialWords(trial))).toContain('offline etcd1 vault.1 --for 21s');
 });
 
 it('says before the trials, and only once, that a limit is below a TTL', async () => {
