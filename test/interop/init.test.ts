@@ -38,7 +38,7 @@ interface Start {
 }
 
 /** The variables by which shells and supervisors describe themselves; docs/guides/init.md lists those of clusterctl. */
-const toolVariable = /^(?:_|SHLVL|(?:OLD)?PWD|PATH|PS|CLUSTERCTL_.*|FORCE_COLOR|TERM)$/;
+const toolVariable = /^(?:_|SHLVL|(?:OLD)?PWD|PATH|PS|CLUSTERCTL_.*|FORCE_COLOR|TERM|PYTHONUNBUFFERED|RUBYOPT)$/;
 const npmVariable = /^(?:npm_.*|INIT_CWD|NODE|COLOR|EDITOR)$/;
 
 /** Checks that both tools start the same programs in the same folders, and that each differing variable is noted. */
