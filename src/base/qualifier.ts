@@ -267,7 +267,7 @@ const table = {
     level: 'hint',
     isWarningOutsideTests: true,
     meaning:
-      'a line of an env file has no effect, or not the one that it seems to have; in a test, a line that is no assignment is an error',
+      'a line of an env file has no effect, or not the one that it seems to have; in a test, a line that is not an assignment is an error',
     remedy: 'correct the line, or move the variable into `clusterctl.yaml`',
   },
   'unset-variable': {

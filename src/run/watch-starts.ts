@@ -29,7 +29,7 @@ export async function watchStarts(
   const before = new Map(
     supervisor.processes.map((process) => [process, { starts: process.starts, startRequests: process.startRequests }]),
   );
-  // What has succeeded before is a one-off command, whose next success is no surprise.
+  // What has succeeded before is a one-off command, whose next success is expected.
   const oneOffs = new Set(supervisor.processes.filter((process) => outcomeOf(process) === 'done'));
   const hasStarted = (process: SupervisedProcess) => process.starts > (before.get(process)?.starts ?? 0);
   const outputs = new Map<SupervisedProcess, OutputExcerpt>();
