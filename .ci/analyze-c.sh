@@ -7,7 +7,7 @@ trap 'rm -rf "$objects"' EXIT
 # symbols FLAG…: prints "SYMBOL FILE" for the objects in the current folder. The preloaded library replaces functions of libc.
 symbols() { nm --print-file-name --portability "$@" ./*.o | awk '!/tap-retry/ { print $2, $1 }' | sort -k 1b,1; }
 
-for folder in "$PWD"/src/{faults/disk,faults/proxy/tap,run/private-servers/sandbox}; do
+for folder in "$PWD"/src/{faults/disk,faults/proxy/tap,run/isolation/routing/sandbox}; do
   cd "$(mktemp -d -p "$objects")"
   for file in "$folder"/*.c; do
     flags=(-std=gnu23 -O2 -Wall -Wextra -Wpedantic -Wshadow -Werror -fanalyzer)

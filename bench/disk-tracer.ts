@@ -9,7 +9,7 @@ import { loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { shellWord } from '../src/base/shell-word.ts';
 import { DiskTracer } from '../src/faults/disk/tracer.ts';
-import { openCProgram } from '../src/run/c-program.ts';
+import { openCProgram } from '../src/run/programs/c-program.ts';
 import { lonePuts } from './support/lone-puts.ts';
 import { type Cluster, realFolder, startCluster, stopCluster } from './support/member-load.ts';
 

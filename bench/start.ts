@@ -9,7 +9,7 @@ import { createRequire } from 'node:module';
 import { cpus, loadavg } from 'node:os';
 import { resolve } from 'node:path';
 import type { Cluster } from 'clusterctl';
-import { runVariable } from '../src/run/variables.ts';
+import { runVariable } from '../src/run/addresses/variables.ts';
 import { askSupervisor } from '../src/supervisor/control/client.ts';
 import { controlFolder, socketPath } from '../src/supervisor/control/path.ts';
 import { historyFile } from '../src/supervisor/history/files.ts';

@@ -34,7 +34,7 @@ const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'
 if (elsewhere === undefined) await rm(dist, { recursive: true, force: true });
 for (const folder of ['shims', 'path-first']) await mkdir(join(dist, folder), { recursive: true });
 
-const privateServers = 'src/run/private-servers';
+const privateServers = 'src/run/isolation/servers';
 const serverKinds = (await readdir(join(root, privateServers))).filter((name) =>
   existsSync(join(root, privateServers, name, 'server.ts')),
 );
@@ -61,7 +61,7 @@ const late = {
   'string-width': 'string-width',
   mcp: 'src/cli/mcp/server.ts',
   ...Object.fromEntries(serverKinds.map((kind) => [`private-${kind}`, `${privateServers}/${kind}/server.ts`])),
-  'rails-config': 'src/run/frameworks/rails-config.ts',
+  'rails-config': 'src/run/isolation/files/frameworks/rails-config.ts',
   init: 'src/cli/init/set-up.ts',
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };
@@ -228,14 +228,14 @@ await copyFile(join(root, 'scripts', 'command-shim.sh'), join(dist, 'shims', 'cl
 await chmod(join(dist, 'shims', 'clusterctl'), 0o755);
 await copyFile(join(root, 'scripts', 'node.sh'), join(dist, 'node.sh'));
 if (elsewhere === undefined) await writeFile(join(dist, 'node-path'), `${process.execPath}\n`);
-for (const folder of ['src/faults/proxy/tap', 'src/faults/disk', `${privateServers}/sandbox`].map((name) =>
+for (const folder of ['src/faults/proxy/tap', 'src/faults/disk', 'src/run/isolation/routing/sandbox'].map((name) =>
   join(root, name),
 )) {
   const sources = (await readdir(folder)).filter((file) => /\.[ch]$/.test(file));
   for (const source of sources) await copyFile(join(folder, source), join(dist, source));
 }
-await cp(join(root, privateServers, 'preload'), join(dist, 'preload'), { recursive: true });
-await cp(join(root, 'src/run/frameworks/hooks'), join(dist, 'hooks'), { recursive: true });
+await cp(join(root, 'src/run/isolation/routing/preload'), join(dist, 'preload'), { recursive: true });
+await cp(join(root, 'src/run/isolation/files/frameworks/hooks'), join(dist, 'hooks'), { recursive: true });
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 await writeLaunchers(dist, programs);
 // Each program writes down what V8 compiles while the program does its usual work. For member and host, the usual work is a cluster of three, from its start to

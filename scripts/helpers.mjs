@@ -1,9 +1,9 @@
-// Compiles the C programs of a build in advance, into the folder in which src/run/c-program.ts looks first.
+// Compiles the C programs of a build in advance, into the folder in which src/run/programs/c-program.ts looks first.
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root, run } from './downloads/tools.mjs';
 
-const recipes = JSON.parse(readFileSync(join(root, 'src', 'run', 'c-programs.json'), 'utf8'));
+const recipes = JSON.parse(readFileSync(join(root, 'src', 'run', 'programs', 'c-programs.json'), 'utf8'));
 
 /** `arch` is a value of `process.arch`. `compilerFor` returns the compiler command for a program's name. Returns the folder. */
 export function compileHelpers(dist, arch, compilerFor) {

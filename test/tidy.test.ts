@@ -312,7 +312,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/chaos/runner/test-judge.ts',
     'src/chaos/runner/faults/heal-wait.ts',
     'src/chaos/runner/expect/history-checks.ts',
-    'src/run/reset.ts',
+    'src/run/etcd/reset.ts',
     'src/supervisor',
     'src/base',
   ],
@@ -665,7 +665,7 @@ describe('the source tree', () => {
           'src/cli/{chaos-screen,complain,read-scenarios,scenario-play,session/serve,test-warnings,warn}.ts',
           'src/library/{host-loop,warnings}.ts',
           // These two files quote the notices of an invalid file in their error.
-          'src/{chaos/runner/lint/lint,run/files}.ts',
+          'src/{chaos/runner/lint/lint,run/changes/files}.ts',
         ]
           .flatMap(expandBraces)
           .sort(),

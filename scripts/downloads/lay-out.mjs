@@ -4,7 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import { buildPrograms, writeExecutable } from './executable.mjs';
 import { fetched, manifest, root } from './tools.mjs';
 
-/** src/run/bundled-folders.ts looks for these. */
+/** src/run/programs/bundled-folders.ts looks for these. */
 const links = ['etcd', 'etcdctl', 'etcdutl', 'path-first/etcd'];
 
 /** Returns the path of the folder, which is in `work`. */

@@ -1,8 +1,8 @@
 /** Lets a command that reads the files of a project work in its subfolders. */
 import { existsSync, statSync } from 'node:fs';
 import type { RunOptions } from '../run/options.ts';
-import { configFile } from '../run/read-config.ts';
-import { envFilesOf } from '../run/read-env.ts';
+import { configFile } from '../run/project/read-config.ts';
+import { envFilesOf } from '../run/project/read-env.ts';
 import { projectFolder } from './project-folder.ts';
 
 /** Enters the project's folder if the user owns it, unless options name paths or this folder has project files. */

@@ -3,10 +3,10 @@
 import type { FolderCluster } from '../base/launch/handover.ts';
 import { qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
-import { clientCertificates } from '../run/certificates.ts';
-import { sharesAllData } from '../run/sharing/consent.ts';
-import { defaultAddressRefusal } from '../run/sharing/rules.ts';
-import { runVariable } from '../run/variables.ts';
+import { runVariable } from '../run/addresses/variables.ts';
+import { defaultAddressRefusal } from '../run/isolation/files/rules.ts';
+import { sharesAllData } from '../run/isolation/policy/consent.ts';
+import { clientCertificates } from '../run/state/certificates.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { ProcessStatus } from '../supervisor/control/protocol.ts';
 import { endpointsVariable } from '../supervisor/etcd/endpoint.ts';

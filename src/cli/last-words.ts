@@ -1,7 +1,7 @@
 /** The last lines of failed processes, which stay on the screen when the dashboard has closed. */
 
 import { plainText } from '../base/plain-text.ts';
-import { MemberExcerpt } from '../run/member-excerpt.ts';
+import { MemberExcerpt } from '../run/etcd/member-excerpt.ts';
 import type { Run } from '../run/run.ts';
 import { HistoryReader } from '../supervisor/history/reader.ts';
 import { isEtcd, type Observation } from '../supervisor/observe/model.ts';

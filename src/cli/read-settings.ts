@@ -5,8 +5,8 @@ import { yamlBytesMax } from '../base/files/text-file.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
-import { withDeclaredFiles } from '../run/declared-files.ts';
-import { checkTrust } from '../run/file-trust.ts';
+import { withDeclaredFiles } from '../run/project/declared-files.ts';
+import { checkTrust } from '../run/project/file-trust.ts';
 import { type Report, reportProblems } from '../run/report.ts';
 import { complain, detachedVariable } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
@@ -69,7 +69,7 @@ export async function withOvermind(
   const envRules = options.envRules ?? (await withDeclaredFiles(options, mode)).envRules;
   if (envRules !== 'overmind') return ok(settled);
   const [{ readEnvFiles }, { overmindSettings }] = [
-    await import('../run/read-env.ts'),
+    await import('../run/project/read-env.ts'),
     await import('./overmind-settings.ts'),
   ];
   const variables = readEnvFiles({ ...options, envRules }, () => {}); // the command reads the env files again, and says what is wrong

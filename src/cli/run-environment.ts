@@ -1,7 +1,7 @@
 /** Lets a command read the env files and settings as the active run of the project has read them. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { adoptPipedFiles } from '../base/files/piped-files.ts';
-import { areEnvFilesOfRun, withRunDefaults } from '../run/environment.ts';
+import { areEnvFilesOfRun, withRunDefaults } from '../run/control/environment.ts';
 import type { RunOptions } from '../run/options.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { RunEnvironment } from '../supervisor/control/protocol.ts';

@@ -3,7 +3,7 @@
 import { qualifier } from '../base/qualifier.ts';
 import { err, type Result } from '../base/result.ts';
 import { maskPasswords } from '../base/shown-url.ts';
-import { untilReady } from '../run/ready.ts';
+import { untilReady } from '../run/processes/ready.ts';
 import type { Report } from '../run/report.ts';
 import type { Run } from '../run/run.ts';
 import { alarmWarnings } from '../supervisor/observe/cluster-progress.ts';

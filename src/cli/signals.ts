@@ -1,6 +1,6 @@
 /** What signals mean for a run in this terminal. */
 import { launch } from '../base/launch/handover.ts';
-import type { IsolatedRun } from '../run/isolated.ts';
+import type { IsolatedRun } from '../run/project/isolated.ts';
 import { trySignal } from '../supervisor/process/alive.ts';
 import { programsBehind, receiversOf } from '../supervisor/process/behind-shell.ts';
 import type { Signal } from '../supervisor/process/machine.ts';

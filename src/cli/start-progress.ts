@@ -2,7 +2,7 @@
  * Says what `clusterctl test` waits for until the test's processes are ready, because the command shows none of the
  * processes' output.
  */
-import { pendingWaits } from '../run/ready.ts';
+import { pendingWaits } from '../run/processes/ready.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { complain } from './complain.ts';
 

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { type Hint, qualifier } from '../base/qualifier.ts';
 import { shellWord } from '../base/shell-word.ts';
-import { withDeclaredFiles } from '../run/declared-files.ts';
 import { defaultProcfile, type RunOptions } from '../run/options.ts';
+import { withDeclaredFiles } from '../run/project/declared-files.ts';
 import type { ExplainedSetting } from './read-settings.ts';
 
 /** Resolves to a hint if the run leaves out the Procfile that it would use without `--members`. */

@@ -1,6 +1,6 @@
 /** For the warnings of a command that make a pass wrong, or put data at risk, if a test has started the command. */
 import type { Qualifier } from '../base/qualifier.ts';
-import { runVariable } from '../run/variables.ts';
+import { runVariable } from '../run/addresses/variables.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import { controlFolder, socketPath } from '../supervisor/control/path.ts';
 import { warn } from './warn.ts';

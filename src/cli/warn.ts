@@ -4,7 +4,7 @@
  */
 import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
 import { type Qualifier, type QualifierLevel, rowOf } from '../base/qualifier.ts';
-import { runVariable } from '../run/variables.ts';
+import { runVariable } from '../run/addresses/variables.ts';
 import { complain } from './complain.ts';
 
 type Follower = (line: string, level: QualifierLevel) => void;

@@ -12,7 +12,7 @@ import { isPacked } from '../base/own-files.ts';
 import type { Qualifier } from '../base/qualifier.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
-import type { ResetRequest } from '../run/reset.ts';
+import type { ResetRequest } from '../run/etcd/reset.ts';
 import type { ClusterRequest, HostMember, HostQuery, HostReply, HostRequest } from './host-protocol.ts';
 import { clearTimeout, setTimeout } from './real-time.ts';
 

@@ -8,7 +8,7 @@ import type { LoadTarget } from '../chaos/load/etcd/api.ts';
 import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
 import type { Recovery } from '../etcd/recovery.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
-import type { ResetProblem, ResetRequest } from '../run/reset.ts';
+import type { ResetProblem, ResetRequest } from '../run/etcd/reset.ts';
 import type { Certificates, ClusterErrorCode, Member } from './api.ts';
 
 /**

@@ -2,7 +2,7 @@
 
 import type { Qualifier } from '../base/qualifier.ts';
 import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
-import type { ResetRequest } from '../run/reset.ts';
+import type { ResetRequest } from '../run/etcd/reset.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { AnyRequest, ControlReply } from '../supervisor/control/protocol.ts';
 import { ClusterError } from './api.ts';

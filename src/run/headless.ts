@@ -5,15 +5,15 @@ import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { Output } from '../supervisor/output/output.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
-import { removeContainerFiles } from './container-files.ts';
-import { checkTrust } from './file-trust.ts';
-import { type IsolatedRun, isolatedRun } from './isolated.ts';
 import { openRun } from './open-run.ts';
 import { defaultOptions, type RunOptions } from './options.ts';
-import { planRun } from './plan.ts';
-import { configFile } from './read-config.ts';
+import { checkTrust } from './project/file-trust.ts';
+import { type IsolatedRun, isolatedRun } from './project/isolated.ts';
+import { planRun } from './project/plan.ts';
+import { configFile } from './project/read-config.ts';
 import type { Refusal, Report } from './report.ts';
 import type { Run } from './run.ts';
+import { removeContainerFiles } from './state/container-files.ts';
 
 /** Opens a run and passes the run to `use`, which starts the run. Afterwards the run is closed and its folders are removed, however `use` ends. */
 export async function withHeadlessRun<T>(

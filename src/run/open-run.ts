@@ -2,21 +2,21 @@ import { qualifier } from '../base/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { movedRunProblem } from '../supervisor/control/living-runs.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
-import { filePortWarnings, inheritedWarnings } from './changed-values.ts';
-import { inheritHistory } from './former-history.ts';
 import { HarmGuard } from './harm-guard.ts';
-import { takenFixedPorts } from './isolated.ts';
+import { sharedStateWarnings } from './isolation/servers/development.ts';
+import { inheritHistory } from './logs/former-history.ts';
 import { sourceOf, stateDirOf } from './options.ts';
-import type { RunPlan } from './plan.ts';
-import { deleteClusterData, portOptions } from './planned-specs.ts';
-import { processSettings } from './process-settings.ts';
-import { type Prepared, prepare, warningsOf } from './process-specs.ts';
-import { ownEnvFiles } from './read-config.ts';
-import { unusedLineWarnings } from './read-env.ts';
+import { type Prepared, prepare, warningsOf } from './processes/process-specs.ts';
+import { filePortWarnings, inheritedWarnings } from './project/changed-values.ts';
+import { takenFixedPorts } from './project/isolated.ts';
+import type { RunPlan } from './project/plan.ts';
+import { deleteClusterData, portOptions } from './project/planned-specs.ts';
+import { processSettings } from './project/process-settings.ts';
+import { ownEnvFiles } from './project/read-config.ts';
+import { unusedLineWarnings } from './project/read-env.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
 import { openResources } from './resources.ts';
 import { Run, type RunHost } from './run.ts';
-import { sharedStateWarnings } from './sharing/development.ts';
 
 /** Gets everything ready for the processes of the plan, and starts none. */
 export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run, Refusal>> {

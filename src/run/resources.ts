@@ -12,21 +12,21 @@ import { type AdminFolder, openAdminFolder } from '../supervisor/etcd/admin-fold
 import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
 import { ServiceMonitor } from '../supervisor/services/monitor.ts';
-import { Etcds } from './etcds.ts';
-import { MovedPorts } from './frameworks/moved-ports.ts';
-import { PrivateFiles } from './frameworks/private-files.ts';
-import { plannedParticipants } from './inventory.ts';
-import { loopbackProxyWarning } from './loopback-proxy.ts';
-import type { OpenRelay } from './open-relay.ts';
-import { openTracers } from './open-tracers.ts';
-import type { RunPlan } from './plan.ts';
-import { PrivateServers } from './private-servers/private-servers.ts';
-import type { RunResources } from './process-specs.ts';
-import { programsFolder } from './programs.ts';
-import type { RemoteCluster } from './remote-cluster.ts';
+import { loopbackProxyWarning } from './addresses/loopback-proxy.ts';
+import { Etcds } from './etcd/etcds.ts';
+import { plannedParticipants } from './faults/inventory.ts';
+import type { OpenRelay } from './faults/open-relay.ts';
+import { openTracers } from './faults/open-tracers.ts';
+import { PrivateFiles } from './isolation/files/private-files.ts';
+import { PrivateServers } from './isolation/private-servers.ts';
+import { MovedPorts } from './isolation/routing/moved-ports.ts';
+import { SharingCheck } from './isolation/sharing-check.ts';
+import type { RunResources } from './processes/process-specs.ts';
+import { programsFolder } from './programs/programs.ts';
+import type { RunPlan } from './project/plan.ts';
+import type { RemoteCluster } from './remote/remote-cluster.ts';
 import type { Report } from './report.ts';
-import { SharingCheck } from './sharing/sharing-check.ts';
-import { StateFolder } from './state-folder.ts';
+import { StateFolder } from './state/state-folder.ts';
 
 export interface OpenResources extends RunResources {
   /** The state of the features that the relay and the tracers need, if the run has a relay or tracers. */
@@ -117,7 +117,7 @@ async function remoteOf(
 ): Promise<Result<RemoteCluster | null, string>> {
   if (options.remote === null || remote === undefined) return ok(null);
   const taken = planned.all.flatMap(({ name, entry }) => [name, entry]);
-  return (await import('./remote-cluster.ts')).openRemote(options.remote, remote, taken, report);
+  return (await import('./remote/remote-cluster.ts')).openRemote(options.remote, remote, taken, report);
 }
 
 async function relayOf(
@@ -129,7 +129,9 @@ async function relayOf(
   const { links, plannedFaults } = plan.options;
   const relays = links || plannedFaults.some((command) => usesRelay(command, plannedParticipants(plan, etcds)));
   const guards = PrivateServers.guards(plan);
-  return relays || guards ? (await import('./open-relay.ts')).openRelay(proxy, { relays, guards }, report) : ok(null);
+  return relays || guards
+    ? (await import('./faults/open-relay.ts')).openRelay(proxy, { relays, guards }, report)
+    : ok(null);
 }
 
 /** Creates the folder for admin sockets. If creating fails, says why and returns null: the members run without admin sockets. */

@@ -37,33 +37,33 @@ import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { serviceParticipant } from '../supervisor/services/service.ts';
 import { type OutsideCall, undeclaredAddresses } from '../supervisor/services/undeclared.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
-import { renewedCertificates } from './certificates.ts';
-import { chooseEtcd } from './choose-etcd.ts';
-import { openControl, type RunControl } from './control.ts';
-import { platformWith, terminals } from './features.ts';
-import { SourceFiles } from './files.ts';
-import { FolderWatch } from './folder-watch.ts';
+import { openCalls, openOutsideCalls, servedCalls } from './addresses/outside-calls.ts';
+import { clientEndpoints } from './addresses/own-addresses.ts';
+import { runVariable } from './addresses/variables.ts';
+import { chooseEtcd } from './changes/choose-etcd.ts';
+import { SourceFiles } from './changes/files.ts';
+import { giveNewAddress } from './changes/move-member.ts';
+import { unreachedVariables } from './changes/unreached-variables.ts';
+import { openControl, type RunControl } from './control/control.ts';
+import { explainRemovals } from './etcd/removed-members.ts';
+import { platformWith, terminals } from './faults/features.ts';
+import { FolderWatch } from './folder-watch/folder-watch.ts';
 import type { HarmGuard } from './harm-guard.ts';
-import { openHistory } from './history.ts';
-import { giveNewAddress } from './move-member.ts';
+import { sharesAllData } from './isolation/policy/consent.ts';
+import { CallWatch } from './isolation/routing/call-watch.ts';
+import type { Leading } from './isolation/routing/leading.ts';
+import { callerEnv, commandEnv } from './isolation/routing/test-env.ts';
+import { openHistory } from './logs/history.ts';
+import { RunLogs } from './logs/run-logs.ts';
 import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
-import { openCalls, openOutsideCalls, servedCalls } from './outside-calls.ts';
-import { clientEndpoints } from './own-addresses.ts';
-import type { RunPlan } from './plan.ts';
-import type { Leading } from './private-servers/leading.ts';
-import { settingsEnv } from './process-settings.ts';
-import { commandLauncherOf, type Prepared, publishServices } from './process-specs.ts';
-import type { Reader } from './read-config.ts';
-import type { RemoteCluster } from './remote-cluster.ts';
-import { explainRemovals } from './removed-members.ts';
+import { commandLauncherOf, type Prepared, publishServices } from './processes/process-specs.ts';
+import type { RunPlan } from './project/plan.ts';
+import { settingsEnv } from './project/process-settings.ts';
+import type { Reader } from './project/read-config.ts';
+import type { RemoteCluster } from './remote/remote-cluster.ts';
 import type { Report } from './report.ts';
 import type { OpenResources } from './resources.ts';
-import { RunLogs } from './run-logs.ts';
-import { CallWatch } from './sharing/call-watch.ts';
-import { sharesAllData } from './sharing/consent.ts';
-import { callerEnv, commandEnv } from './sharing/test-env.ts';
-import { unreachedVariables } from './unreached-variables.ts';
-import { runVariable } from './variables.ts';
+import { renewedCertificates } from './state/certificates.ts';
 
 /** How often a run checks whether others can still reach the run. */
 const pollMs = 1_000;
@@ -468,7 +468,7 @@ export class Run {
   async scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>> {
     const prepared = this.folders.prepareChange();
     if (!prepared.ok) return prepared;
-    const { scale } = await import('./scale.ts');
+    const { scale } = await import('./changes/scale.ts');
     const { supervisor, faults, ending } = this;
     return scale(counts, {
       supervisor,

@@ -141,7 +141,7 @@ const producers: Readonly<Record<string, string>> = {
   'chaos/runner/steps/overlaps': 'missed-overlap',
   'chaos/runner/test-judge': 'no-effect',
   'chaos/phases/faults/replication': 'no-successor untried-fault',
-  'run/private-servers/other-hosts': 'other-host',
+  'run/isolation/servers/other-hosts': 'other-host',
   'chaos/search/verdict': 'undecided-trial',
   'chaos/verdict/atomic-searches': 'open-question not-covered untested caveat unchecked-writes',
   'chaos/verdict/lost-violations': 'secondary-failure',
@@ -161,14 +161,14 @@ const producers: Readonly<Record<string, string>> = {
   'e2e/library/warnings.slow': 'crash idle-cut fault-already-over',
   'e2e/run/harm.slow': 'trials-change-data changed-files undeclared-server',
   'e2e/run/sharing.slow': 'unseen-data reaches-development unknown-development',
-  'run/container-check': 'taken-over',
+  'run/isolation/files/container-check': 'taken-over',
   'interop/private-servers/differential': 'unread-settings',
   'interop/private-servers/mysql-clients': 'sandbox',
   'interop/private-servers/servers': 'empty-server shared-broker',
-  'run/private-servers/decisions': 'no-private-server closed-port',
-  'run/env-rules': 'ignored-env-text',
-  'run/rereading.slow': 'empty-pipe',
-  'run/folder-watch': 'lost-folder',
+  'run/isolation/policy/decisions': 'no-private-server closed-port',
+  'run/project/env-rules': 'ignored-env-text',
+  'run/changes/rereading.slow': 'empty-pipe',
+  'run/folder-watch/folder-watch': 'lost-folder',
   'run/qualifier-causes':
     'changes-data stray-etcdctl port-in-use other-run ignored-file procfile-line env-line unset-variable ' +
     'ignored-setting missing-program missing-member not-saved no-control no-tracer http-proxy relay-error no-tap ' +

@@ -2,7 +2,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { describe, expect, it } from 'vitest';
 import { writeExport } from '../../src/cli/export/write.ts';
 import { signature } from '../../src/supervisor/export/application.ts';
-import { enterProject } from '../run/env-project.ts';
+import { enterProject } from '../run/project/env-project.ts';
 
 const header = `# ${signature('systemd', 'app')}`;
 

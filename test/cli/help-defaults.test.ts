@@ -15,11 +15,11 @@ import { runOptions } from '../../src/cli/run-options.ts';
 import { runFlags } from '../../src/cli/shared-flags.ts';
 import { defaultRecovery } from '../../src/etcd/recovery.ts';
 import { defaultRelease } from '../../src/etcd/releases.ts';
-import { isolatedRun } from '../../src/run/isolated.ts';
 import { procfileOf, type RunOptions, stateDirOf } from '../../src/run/options.ts';
-import { withBasePort } from '../../src/run/planned-specs.ts';
-import { processSettings } from '../../src/run/process-settings.ts';
-import { readyTimeoutMs } from '../../src/run/ready.ts';
+import { readyTimeoutMs } from '../../src/run/processes/ready.ts';
+import { isolatedRun } from '../../src/run/project/isolated.ts';
+import { withBasePort } from '../../src/run/project/planned-specs.ts';
+import { processSettings } from '../../src/run/project/process-settings.ts';
 import { emptyConfig } from '../../src/supervisor/config/settings.ts';
 import { languageOf } from '../../src/ui/tour/languages.ts';
 

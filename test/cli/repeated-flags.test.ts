@@ -8,7 +8,7 @@ import { valuesOf } from '../../src/cli/flags.ts';
 import { readScenarios } from '../../src/cli/read-scenarios.ts';
 import { parseFault, repeatedFlagHints } from '../../src/faults/planning/parse.ts';
 import { parseFaultLine } from '../../src/library/fault-line.ts';
-import { enterProject } from '../run/env-project.ts';
+import { enterProject } from '../run/project/env-project.ts';
 import { parsed } from './command-line.ts';
 
 const all = await listAllCommands(commands);

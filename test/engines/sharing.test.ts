@@ -1,4 +1,4 @@
-/** Tests beside the containers of a running `start`. test/run/container-check.test.ts decides the other rows. */
+/** Tests beside the containers of a running `start`. test/run/isolation/files/container-check.test.ts decides the other rows. */
 import { it, type TestContext } from 'vitest';
 import { until } from '../support/until.ts';
 import { dockerProjects, redis } from './docker-project.ts';

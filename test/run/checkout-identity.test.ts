@@ -13,12 +13,12 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { formerHistory, inheritHistory } from '../../src/run/former-history.ts';
+import { DataRecords } from '../../src/run/isolation/files/data-records.ts';
+import { repeatsTestFlags, testFlagsEnv } from '../../src/run/isolation/routing/test-flags.ts';
+import { askDevelopment } from '../../src/run/isolation/servers/development.ts';
+import { formerHistory, inheritHistory } from '../../src/run/logs/former-history.ts';
 import { defaultOptions } from '../../src/run/options.ts';
-import { DataRecords } from '../../src/run/sharing/data-records.ts';
-import { askDevelopment } from '../../src/run/sharing/development.ts';
-import { repeatsTestFlags, testFlagsEnv } from '../../src/run/sharing/test-flags.ts';
-import { StateFolder } from '../../src/run/state-folder.ts';
+import { StateFolder } from '../../src/run/state/state-folder.ts';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
 import type { Handler } from '../../src/supervisor/control/connection.ts';
 import { type Source, socketPath, sourceText } from '../../src/supervisor/control/path.ts';

@@ -1,7 +1,6 @@
 /** Ends a search whose application calls another machine, which its actions could fill with test data and mails. */
 import { lookup } from 'node:dns/promises';
 import { type Qualifier, qualifier } from '../../base/qualifier.ts';
-import type { RunPlan } from '../../run/plan.ts';
 import {
   type AllowedHost,
   allowedHosts,
@@ -9,7 +8,8 @@ import {
   isAllowed,
   type OtherHost,
   testHostsRemedy,
-} from '../../run/private-servers/other-hosts.ts';
+} from '../../run/isolation/servers/other-hosts.ts';
+import type { RunPlan } from '../../run/project/plan.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { hostOf } from './reach.ts';
 

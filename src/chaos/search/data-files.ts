@@ -3,8 +3,8 @@ import { fstatSync, lstatSync, realpathSync } from 'node:fs';
 import { basename, dirname, relative, sep } from 'node:path';
 import { isWithin } from '../../base/paths.ts';
 import { tryOr } from '../../base/try-or.ts';
-import { recordsFolder } from '../../run/sharing/data-records.ts';
-import { cacheFolder, changedFiles, databaseName, databaseOf } from '../../run/sharing/databases.ts';
+import { recordsFolder } from '../../run/isolation/files/data-records.ts';
+import { cacheFolder, changedFiles, databaseName, databaseOf } from '../../run/isolation/files/databases.ts';
 import type { OpenFile } from '../topology.ts';
 
 export interface DataFile {

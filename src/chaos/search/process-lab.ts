@@ -23,7 +23,7 @@ import type { Redactor } from '../../base/redactor.ts';
 import { version } from '../../base/system/version.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { tryOr } from '../../base/try-or.ts';
-import type { DumpHandover } from '../../run/private-servers/dumps.ts';
+import type { DumpHandover } from '../../run/isolation/servers/dumps.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
 import type { PagePlace } from '../evidence/report.ts';
 import { hasPasswords } from '../evidence/scenario-copy.ts';

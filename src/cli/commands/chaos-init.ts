@@ -9,7 +9,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { scenarioJsonSchema } from '../../chaos/scenario/parse.ts';
 import { defaultProcfile } from '../../run/options.ts';
-import { examplesFolder } from '../../run/programs.ts';
+import { examplesFolder } from '../../run/programs/programs.ts';
 import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';

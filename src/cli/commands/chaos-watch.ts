@@ -14,7 +14,7 @@ import { programOf } from '../../chaos/runner/request.ts';
 import { lessonNames, listedLessonNames } from '../../chaos/scenario/sequence-table.ts';
 import type { ScenarioFile } from '../../chaos/scenario-file.ts';
 import { readLesson, readSequences } from '../../chaos/sequence-files.ts';
-import { examplesFolder } from '../../run/programs.ts';
+import { examplesFolder } from '../../run/programs/programs.ts';
 import { SlideShow } from '../../ui/slide-show.ts';
 import { wrapWords } from '../../ui/view-model/line.ts';
 import { ChaosScreen } from '../chaos-screen.ts';

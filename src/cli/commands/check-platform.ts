@@ -2,11 +2,11 @@
 
 import { qualifier } from '../../base/qualifier.ts';
 import { featureText, machineText } from '../../base/system/platform.ts';
-import { openCProgram } from '../../run/c-program.ts';
-import { diskFaults, droppedPackets, linkFaults, platformWith, terminals } from '../../run/features.ts';
-import { loopbackProxyWarning } from '../../run/loopback-proxy.ts';
-import { openTapProgram, tapChoiceProblem } from '../../run/open-relay.ts';
-import { programsFolder } from '../../run/programs.ts';
+import { loopbackProxyWarning } from '../../run/addresses/loopback-proxy.ts';
+import { diskFaults, droppedPackets, linkFaults, platformWith, terminals } from '../../run/faults/features.ts';
+import { openTapProgram, tapChoiceProblem } from '../../run/faults/open-relay.ts';
+import { openCProgram } from '../../run/programs/c-program.ts';
+import { programsFolder } from '../../run/programs/programs.ts';
 import { tryTerminal } from '../../supervisor/process/on-terminal.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';

@@ -3,8 +3,8 @@
 import { dirname, relative } from 'node:path';
 import { counted, listed } from '../../base/english.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
-import { readEnvFiles } from '../../run/read-env.ts';
-import { readProcfileText, usable } from '../../run/read-procfile.ts';
+import { readEnvFiles } from '../../run/project/read-env.ts';
+import { readProcfileText, usable } from '../../run/project/read-procfile.ts';
 import {
   describeInherited,
   type InheritedReference,

@@ -1,18 +1,18 @@
 /** `clusterctl check` reports what is wrong with the Procfile, `clusterctl.yaml` and the env files, or prints the entries. */
 
 import { qualifier } from '../../base/qualifier.ts';
-import { withDeclaredFiles } from '../../run/declared-files.ts';
-import { missingEtcdWarnings } from '../../run/missing-etcd.ts';
+import { portVariables } from '../../run/addresses/variables.ts';
 import { type RunOptions, stateDirOf } from '../../run/options.ts';
-import { planWithConfig, type RunPlan } from '../../run/plan.ts';
-import { readyCheckOf } from '../../run/process-ready.ts';
-import { leftAsText, processSettings, settingsEnv } from '../../run/process-settings.ts';
-import { configFile } from '../../run/read-config.ts';
-import { readEnvFiles } from '../../run/read-env.ts';
+import { readyCheckOf } from '../../run/processes/process-ready.ts';
+import { unsetVariables } from '../../run/processes/unset-variables.ts';
+import { withDeclaredFiles } from '../../run/project/declared-files.ts';
+import { missingEtcdWarnings } from '../../run/project/missing-etcd.ts';
+import { planWithConfig, type RunPlan } from '../../run/project/plan.ts';
+import { leftAsText, processSettings, settingsEnv } from '../../run/project/process-settings.ts';
+import { configFile } from '../../run/project/read-config.ts';
+import { readEnvFiles } from '../../run/project/read-env.ts';
+import { planServices } from '../../run/project/services.ts';
 import { reportAll } from '../../run/report.ts';
-import { planServices } from '../../run/services.ts';
-import { unsetVariables } from '../../run/unset-variables.ts';
-import { portVariables } from '../../run/variables.ts';
 import { membershipOf } from '../../supervisor/config/clusters.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { endpointsVariable, runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';

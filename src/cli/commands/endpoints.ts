@@ -1,6 +1,6 @@
 /** `clusterctl endpoints` prints where clients reach the etcds of a run, for scripts. */
 import { shellWord } from '../../base/shell-word.ts';
-import { madeCertificatesEnv } from '../../run/certificates.ts';
+import { madeCertificatesEnv } from '../../run/state/certificates.ts';
 import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import { clustersOf, electorateOf } from '../../supervisor/observe/cluster-progress.ts';
 import { isEtcd, type Member, type Observation } from '../../supervisor/observe/model.ts';

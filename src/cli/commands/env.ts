@@ -4,13 +4,13 @@
  */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { withDeclaredFiles } from '../../run/declared-files.ts';
 import type { RunOptions } from '../../run/options.ts';
-import { planWithConfig } from '../../run/plan.ts';
-import { basePortIn } from '../../run/planned-specs.ts';
-import { processSettings } from '../../run/process-settings.ts';
-import { configFile } from '../../run/read-config.ts';
-import { readEnvFiles } from '../../run/read-env.ts';
+import { withDeclaredFiles } from '../../run/project/declared-files.ts';
+import { planWithConfig } from '../../run/project/plan.ts';
+import { basePortIn } from '../../run/project/planned-specs.ts';
+import { processSettings } from '../../run/project/process-settings.ts';
+import { configFile } from '../../run/project/read-config.ts';
+import { readEnvFiles } from '../../run/project/read-env.ts';
 import { effective, effectiveTemplates, type Variable } from '../../supervisor/env-file/merge.ts';
 import { textOf } from '../../supervisor/env-file/template.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';

@@ -7,7 +7,7 @@ import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { bareShareWarning } from '../../faults/planning/bare-share.ts';
 import { flagsOf, parseFault, repeatedFlagHints } from '../../faults/planning/parse.ts';
 import { type FaultCommand, faultVerbs, verbCalled } from '../../faults/table.ts';
-import { runVariable } from '../../run/variables.ts';
+import { runVariable } from '../../run/addresses/variables.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import { ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';

@@ -4,7 +4,7 @@ import { accessSync, constants, existsSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { formerHistory } from '../../run/former-history.ts';
+import { formerHistory } from '../../run/logs/former-history.ts';
 import { stateHomeOf } from '../../supervisor/control/origin.ts';
 import { controlFolder, type Source } from '../../supervisor/control/path.ts';
 import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
@@ -128,8 +128,8 @@ async function entriesOf(
   source?: Source,
 ): Promise<readonly string[]> {
   if (source?.type !== 'procfile' || names.every((name) => known.includes(name))) return names;
-  const { entryCalled } = await import('../../run/planned-specs.ts');
-  const procfile = (await import('../../run/read-procfile.ts')).readProcfile(source.file, () => {});
+  const { entryCalled } = await import('../../run/project/planned-specs.ts');
+  const procfile = (await import('../../run/project/read-procfile.ts')).readProcfile(source.file, () => {});
   return names.map((name) => (procfile.ok && !known.includes(name) ? entryCalled(name, procfile.value.entries) : name));
 }
 

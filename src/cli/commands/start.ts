@@ -3,7 +3,7 @@
 import { qualifier } from '../../base/qualifier.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { sourceOf } from '../../run/options.ts';
-import { unbufferedVariables } from '../../run/unbuffered.ts';
+import { unbufferedVariables } from '../../run/processes/unbuffered.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { awaitRenewals } from '../../supervisor/control/living-runs.ts';
 import { defineCommand } from '../command.ts';

@@ -3,8 +3,8 @@
 import { acceptanceHints, defaultPolicy, mergedPolicy } from '../../base/qualifier.ts';
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { isolatedRun } from '../../run/isolated.ts';
 import { procfileOf } from '../../run/options.ts';
+import { isolatedRun } from '../../run/project/isolated.ts';
 import { defineCommand, type Invocation } from '../command.ts';
 import { commandEnvHints } from '../command-env.ts';
 import { complain, misused, quoteOutput } from '../complain.ts';

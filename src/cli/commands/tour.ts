@@ -1,8 +1,8 @@
 /** `clusterctl tour` teaches etcd in the dashboard, on a cluster of its own that is gone afterwards. */
 
 import { err, ok, type Result } from '../../base/result.ts';
-import { isolatedRun } from '../../run/isolated.ts';
 import { defaultOptions } from '../../run/options.ts';
+import { isolatedRun } from '../../run/project/isolated.ts';
 import { languageOf, languages } from '../../ui/tour/languages.ts';
 import { defineCommand } from '../command.ts';
 import { misused } from '../complain.ts';

@@ -8,7 +8,7 @@ import type { Timer } from '../../../src/base/ports.ts';
 import { Probes } from '../../../src/chaos/runner/probes/probes.ts';
 import { StepRunner } from '../../../src/chaos/runner/steps/steps.ts';
 import { scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
-import { withVariables } from '../../../src/run/variables.ts';
+import { withVariables } from '../../../src/run/addresses/variables.ts';
 import { freePorts } from '../../support/ports.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { FakeCluster } from '../runner/clusters/fake-cluster.ts';

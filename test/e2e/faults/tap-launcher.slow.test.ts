@@ -13,7 +13,7 @@ import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
 import { ownerOfSocket } from '../../../src/faults/proxy/tap/socket-owner.ts';
 import { addressesMax, Tap } from '../../../src/faults/proxy/tap/tap.ts';
-import recipes from '../../../src/run/c-programs.json' with { type: 'json' };
+import recipes from '../../../src/run/programs/c-programs.json' with { type: 'json' };
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
 import { type ProcessGroup, type Streams, startGroup } from '../../../src/supervisor/process/group.ts';
 import { loadTerminals, usualSize } from '../../../src/supervisor/process/on-terminal.ts';

@@ -1,4 +1,4 @@
-/** Tests beside a real development cluster. test/run/sharing.test.ts decides the other rows without processes. */
+/** Tests beside a real development cluster. test/run/isolation/sharing.test.ts decides the other rows without processes. */
 import { createHash } from 'node:crypto';
 import {
   existsSync,

@@ -1,7 +1,7 @@
 /** Sends the same requests to a MariaDB or MySQL with unusual features and to its private server, and compares the responses. */
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { Session } from '../../../src/run/private-servers/mysql/session.ts';
+import { Session } from '../../../src/run/isolation/servers/mysql/session.ts';
 import {
   clientOf,
   type DevelopmentMysql,

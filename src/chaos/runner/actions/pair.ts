@@ -6,7 +6,7 @@ import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import type { TracedCall } from '../../../faults/model/call.ts';
 import { isHold } from '../../../faults/model/call.ts';
 import { formatMs } from '../../../faults/model/words.ts';
-import { portVariables } from '../../../run/variables.ts';
+import { portVariables } from '../../../run/addresses/variables.ts';
 import { commandCaller, isEtcd } from '../../../supervisor/participant.ts';
 import { backgroundOf } from '../../atomic/background.ts';
 import { isBackground } from '../../atomic/baseline.ts';

@@ -5,7 +5,7 @@ import { err, ok } from '../../../base/result.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { matchesCall } from '../../../faults/model/call.ts';
 import { withNestedFaults } from '../../../faults/planning/parse.ts';
-import { readinessNow } from '../../../run/ready.ts';
+import { readinessNow } from '../../../run/processes/ready.ts';
 import { type Participant, selectorsOf } from '../../../supervisor/participant.ts';
 import { type CallSite, callNames, type Profile, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';

@@ -2,7 +2,7 @@
 import { system } from '../../../base/system/system.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
-import { clustersWithOwnAddresses } from '../../../run/own-addresses.ts';
+import { clustersWithOwnAddresses } from '../../../run/addresses/own-addresses.ts';
 import { type FaultFacts, isMember } from '../../../supervisor/observe/model.ts';
 import type { Check } from '../check.ts';
 import type { StepContext } from '../context/step-context.ts';

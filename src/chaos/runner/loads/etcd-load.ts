@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
 import { ok } from '../../../base/result.ts';
-import { firstCluster } from '../../../run/first-cluster.ts';
-import { programsFolder } from '../../../run/programs.ts';
+import { firstCluster } from '../../../run/etcd/first-cluster.ts';
+import { programsFolder } from '../../../run/programs/programs.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import { removedMembers } from '../../../supervisor/observe/cluster-progress.ts';
 import { chosenWriteTimeoutMs, type Written } from '../../load/chosen-writes.ts';

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { unbufferedVariables } from '../../../run/unbuffered.ts';
+import { unbufferedVariables } from '../../../run/processes/unbuffered.ts';
 
 const stdbufMs = 5_000;
 

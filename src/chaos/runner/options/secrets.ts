@@ -5,8 +5,8 @@ import type { EnvironmentVariables } from '../../../base/environment-variables.t
 import { Redactor } from '../../../base/redactor.ts';
 import { assignmentsIn, credentialFieldsIn, isSecretName, passwordsIn } from '../../../base/shown-url.ts';
 import { headlessOptions } from '../../../run/headless.ts';
-import { planRun, type RunPlan } from '../../../run/plan.ts';
-import { environmentsOf } from '../../../run/process-settings.ts';
+import { planRun, type RunPlan } from '../../../run/project/plan.ts';
+import { environmentsOf } from '../../../run/project/process-settings.ts';
 import { requestSecrets } from '../../../supervisor/ready/request.ts';
 import { scenarioPasswords } from '../../evidence/scenario-copy.ts';
 import { checksIn } from '../../scenario/references.ts';

@@ -3,7 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
 import { expand } from '../../../base/expand.ts';
-import type { ClusterAddress } from '../../../run/first-cluster.ts';
+import type { ClusterAddress } from '../../../run/etcd/first-cluster.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
 import { type Check, isEventCheck, targetOf } from '../../../supervisor/ready/check.ts';

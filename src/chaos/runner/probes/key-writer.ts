@@ -3,7 +3,7 @@ import { err, ok, type Result } from '../../../base/result.ts';
 import { errorText } from '../../../etcd/client/call-failure.ts';
 import { environmentUser } from '../../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../../etcd/client/etcd-client.ts';
-import type { ClusterAddress } from '../../../run/first-cluster.ts';
+import type { ClusterAddress } from '../../../run/etcd/first-cluster.ts';
 import { type Get, txnMessage } from '../../load/etcd/parts.ts';
 
 /** A request may be lost with a leader, and a later one reaches its successor sooner. */

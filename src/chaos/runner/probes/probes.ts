@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import type { Relay } from '../../../faults/links/relay.ts';
-import { firstCluster } from '../../../run/first-cluster.ts';
+import { firstCluster } from '../../../run/etcd/first-cluster.ts';
 import type { Run } from '../../../run/run.ts';
 import type { CallFacts } from '../../../supervisor/observe/model.ts';
 import { targetOf } from '../../../supervisor/ready/check.ts';

@@ -1,7 +1,7 @@
 /** Finds the processes that a probe `ready: NAME` can refer to. */
 import type { Complaint } from '../../../base/files/checked-yaml.ts';
-import type { RunPlan } from '../../../run/plan.ts';
-import { processSettings } from '../../../run/process-settings.ts';
+import type { RunPlan } from '../../../run/project/plan.ts';
+import { processSettings } from '../../../run/project/process-settings.ts';
 import { runsEtcdMember } from '../../../supervisor/etcd/endpoint.ts';
 import type { Spec } from '../../../supervisor/plan.ts';
 import { isEventCheck } from '../../../supervisor/ready/check.ts';

@@ -3,8 +3,8 @@
 import { err, ok, type Result } from '../../../base/result.ts';
 import { errorText } from '../../../etcd/client/call-failure.ts';
 import { EtcdClient } from '../../../etcd/client/etcd-client.ts';
-import type { ClusterAddress } from '../../../run/first-cluster.ts';
-import { setVariables } from '../../../run/variables.ts';
+import { setVariables } from '../../../run/addresses/variables.ts';
+import type { ClusterAddress } from '../../../run/etcd/first-cluster.ts';
 import type { AuthPlan } from '../../scenario/scenario.ts';
 
 const options = { timeoutMs: 20_000 } as const;

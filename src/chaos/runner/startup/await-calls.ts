@@ -7,7 +7,7 @@
  *   any other                                          10 s
  */
 import type { Complaint } from '../../../base/files/checked-yaml.ts';
-import type { RunPlan } from '../../../run/plan.ts';
+import type { RunPlan } from '../../../run/project/plan.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import { sharedTable } from '../../../supervisor/process/parts.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';

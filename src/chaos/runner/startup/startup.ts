@@ -2,9 +2,9 @@
 
 import { dirname } from 'node:path';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { firstCluster } from '../../../run/first-cluster.ts';
-import { clustersWithOwnAddresses } from '../../../run/own-addresses.ts';
-import { readinessNow, untilReady } from '../../../run/ready.ts';
+import { clustersWithOwnAddresses } from '../../../run/addresses/own-addresses.ts';
+import { firstCluster } from '../../../run/etcd/first-cluster.ts';
+import { readinessNow, untilReady } from '../../../run/processes/ready.ts';
 import type { Run } from '../../../run/run.ts';
 import { leaderProblem, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
 import { isMember, leaderless, type Observation } from '../../../supervisor/observe/model.ts';

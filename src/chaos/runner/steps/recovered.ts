@@ -1,7 +1,7 @@
 /** The step `wait: recovered`, after which the next fault meets a whole application. */
 
 import { listed } from '../../../base/english.ts';
-import { readinessNow } from '../../../run/ready.ts';
+import { readinessNow } from '../../../run/processes/ready.ts';
 import type { Run } from '../../../run/run.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import type { StepContext } from '../context/step-context.ts';

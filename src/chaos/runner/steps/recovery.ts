@@ -1,7 +1,7 @@
 /** Checks that the cluster and the application come back after the last heal. */
 
 import { listed } from '../../../base/english.ts';
-import { readinessNow } from '../../../run/ready.ts';
+import { readinessNow } from '../../../run/processes/ready.ts';
 import { clusterNameOf, followedLeaders } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { isEtcd, isMember, type Observation } from '../../../supervisor/observe/model.ts';

@@ -1,7 +1,7 @@
 /** What the containers of a run mean for data: which of it is the user's, and which failures a loss of it excuses. */
 import { isWithin } from '../../../base/paths.ts';
+import { isExclusive } from '../../../run/isolation/files/containers/container-check.ts';
 import type { Run } from '../../../run/run.ts';
-import { isExclusive } from '../../../run/sharing/container-check.ts';
 import type { Mount } from '../../../supervisor/containers/container.ts';
 import { realPath } from '../../../supervisor/control/path.ts';
 import type { Outcome } from '../../result/result.ts';

@@ -1,0 +1,46 @@
+/** Reads the databases that the Rails and Django projects of a test configure. */
+import { existsSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
+import { readIfThere } from '../../../../supervisor/small-files.ts';
+import type { RunPlan } from '../../../project/plan.ts';
+import { processSettings } from '../../../project/process-settings.ts';
+import {
+  type ConfiguredDatabase,
+  configuredDatabase,
+  type DatabaseSettings,
+} from '../../servers/configured-servers.ts';
+import { kinds } from '../../servers/kinds.ts';
+import { searchedEnvironments } from '../../servers/named-servers.ts';
+import { djangoDatabases, djangoFile } from './django.ts';
+import { projectRoots } from './project-roots.ts';
+import { railsFile } from './rails.ts';
+
+type Read = (content: string, env: EnvironmentVariables) => readonly DatabaseSettings[];
+
+const anyStandIn = { address: { host: '', port: 0 }, socket: { path: '', files: '' } };
+
+export async function configuredDatabases(plan: RunPlan): Promise<readonly ConfiguredDatabase[]> {
+  const { planned, config, options } = plan;
+  const env: EnvironmentVariables = Object.assign({}, ...searchedEnvironments(plan));
+  const changeable = [env, ...kinds.map(({ defaults }) => defaults?.variablesFor(anyStandIn, env) ?? {})];
+  const otherEnv = Object.fromEntries(changeable.flatMap(Object.keys).map((name) => [name, 'other']));
+  const readFile = (path: string, read: Read): readonly ConfiguredDatabase[] => {
+    const content = readIfThere(path);
+    if (content === '') return [];
+    const otherwise = read(content, otherEnv);
+    return read(content, env).flatMap(
+      (settings, at) => configuredDatabase(relative('.', path), settings, otherwise[at] ?? {}) ?? [],
+    );
+  };
+  const folders = planned.specs.map((spec) => processSettings(spec, config, options).cwd);
+  const roots = projectRoots([process.cwd(), ...folders]);
+  const ofDjango = roots.flatMap((root) => {
+    const settings = djangoFile(readIfThere(join(root, 'manage.py')));
+    return settings === null ? [] : readFile(join(root, settings), djangoDatabases);
+  });
+  const railsFiles = roots.map((root) => join(root, railsFile)).filter((path) => existsSync(path));
+  if (railsFiles.length === 0) return ofDjango;
+  const { railsDatabases } = await import('./rails-config.ts');
+  return [...railsFiles.flatMap((path) => readFile(path, railsDatabases)), ...ofDjango];
+}

@@ -1,0 +1,53 @@
+/** The sandbox of macOS, through `sandbox-exec`. */
+import type { Socket } from 'node:net';
+import { err, ok, type Result } from '../../../../base/result.ts';
+import { runShell } from '../../../../base/shell.ts';
+import type { StandIns } from '../../servers/stand-ins.ts';
+import type { Denied, Mechanism } from './mechanism.ts';
+
+const probeTimeoutMs = 30_000;
+/** `sandbox-exec` cannot set ARGV0. */
+const script = 'file=$1; shift 2; exec /usr/bin/sandbox-exec -p "$0" "$file" "$@"';
+const probeScript = `call() { /usr/bin/curl -q -s --noproxy '*' "$@"; }
+call "http://127.0.0.1:$1"; call --unix-socket "$2" http://localhost; call "http://127.0.0.1:$3"`;
+
+const seatbelt: Mechanism = {
+  deniesSockets: true,
+  error: 'Operation not permitted',
+  wrapperFor: (denied) => ['/bin/sh', '-c', script, profileOf(denied)],
+  close() {},
+};
+
+/** Apple does not document the profiles, so this tries one on three listeners. The error says why the sandbox cannot be used. */
+export async function openSeatbelt(standIns: StandIns): Promise<Result<Mechanism, string>> {
+  const reached = new Set<string>();
+  const listener = (name: string) => (socket: Socket) => {
+    reached.add(name);
+    socket.destroy();
+  };
+  const { port } = await standIns.listenOnPort(listener('denied'));
+  const path = await standIns.listenOnPath(listener('denied'));
+  const allowed = await standIns.listenOnPort(listener('allowed'));
+  await runShell(probeScript, {
+    cwd: '/',
+    env: {},
+    args: ['sh', String(port), path, String(allowed.port)],
+    launcher: seatbelt.wrapperFor({ ports: [port], sockets: [path] }),
+    signal: AbortSignal.timeout(probeTimeoutMs),
+  }).exited;
+  if (reached.has('denied')) return err('sandbox-exec has let a denied connection pass');
+  return reached.has('allowed') ? ok(seatbelt) : err('sandbox-exec does not work here, as within another sandbox');
+}
+
+function profileOf({ ports, sockets }: Denied): string {
+  const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`;
+  return [
+    '(version 1)',
+    '(allow default)',
+    // A sandbox refuses setuid programs, and many tools run this one.
+    '(allow process-exec (with no-sandbox) (literal "/bin/ps"))',
+    // The host `localhost` would miss Java, which calls ::ffff:127.0.0.1.
+    ...ports.map((port) => `(deny network-outbound (remote tcp "*:${port}"))`),
+    ...sockets.map((path) => `(deny network-outbound (remote unix-socket (path-literal ${quoted(path)})))`),
+  ].join(' ');
+}

@@ -1,0 +1,45 @@
+/** The frontend of a private MySQL or MariaDB. The copy has development's accounts and judges each login itself, so the bytes only pass through. */
+import { join } from 'node:path';
+import { errorPacket } from '../../../../faults/protocols/mysql/packets.ts';
+import type { Target } from '../../../../supervisor/ports/quiet-check.ts';
+import type { Client, FrontendServer, RunningServer } from '../kind.ts';
+import { connectTo, splice } from '../sockets.ts';
+import { projectLogins } from './access.ts';
+import { accountsDatabase } from './dump.ts';
+import { socketName } from './scripts.ts';
+import { Session } from './session.ts';
+
+export { dump } from './dump.ts';
+
+/** ER_UNKNOWN_ERROR. */
+const unknownError = 1105;
+
+export function frontendOf(server: FrontendServer): (client: Client) => Promise<void> {
+  let warm: Promise<unknown> | null = null;
+  return async (client) => {
+    const { socket } = client;
+    const refuse = (text: string): void =>
+      void socket.end(errorPacket(0, unknownError, `clusterctl: ${text}`), () => socket.destroy());
+    // A client's login is not read, but the server is now known to be in use.
+    server.observe({ user: '', password: '', database: accountsDatabase });
+    const started = await server.start();
+    if (!started.ok || started.value === null)
+      return refuse(`no private server: ${started.ok ? 'no login' : started.error}`);
+    const running = started.value;
+    const hasCalledSocket = await client.hasCalledSocket();
+    if (running.dump.hasOnlySocket && !hasCalledSocket && !(await client.isKnown()))
+      return refuse('only a process of the test may use its private server');
+    // Without TLS, caching_sha2_password admits most clients only once their account has logged in.
+    warm ??= Promise.allSettled(
+      projectLogins(server.logins).map(async (login) => (await Session.open(targetOf(running, false), login)).close()),
+    );
+    await warm;
+    splice(socket, connectTo(targetOf(running, hasCalledSocket)));
+  };
+}
+
+/** An account may be identified by the user of a unix socket. That of a container is out of reach. */
+function targetOf({ address, folder, dump }: RunningServer, prefersSocket: boolean): Target {
+  const usesSocket = dump.hasOnlySocket === true || (prefersSocket && dump.template.place.type === 'installation');
+  return usesSocket ? { path: join(folder, socketName) } : address;
+}

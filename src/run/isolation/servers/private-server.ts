@@ -1,0 +1,113 @@
+/** One private server of any kind. It starts when its files say enough, or else when its first client has brought a login. */
+import { err, ok, type Result } from '../../../base/result.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
+import { messageOf } from '../../../base/thrown.ts';
+import { releasePort } from '../../../supervisor/ports/claims.ts';
+import { type DumpRequest, dumpOf, observeLogin, withObserved } from './dumps.ts';
+import { claimFreePort } from './free-port.ts';
+import type { Client, Development, FrontendServer, Login, Logins, RunningServer, ServerKind } from './kind.ts';
+import { startServer } from './server-process.ts';
+
+export interface ServerEvents {
+  onProgress(text: string): void;
+  /** Gets what the copy lacks, once it has started. */
+  onUnread(unread: readonly string[]): void;
+  /** Gets why a client cannot have its copy, with the remedy. */
+  onRefused(reason: string): void;
+}
+
+export class PrivateServer implements FrontendServer {
+  running: RunningServer | null = null;
+  readonly #kind: ServerKind;
+  readonly #request: DumpRequest;
+  readonly #events: ServerEvents;
+  readonly #work = new SerialQueue();
+  #frontend: Promise<(client: Client) => Promise<void>> | null = null;
+  #waits = 0;
+  /** Once it has been refused or closed, nothing more is copied or started. */
+  #failure: string | null = null;
+
+  constructor(kind: ServerKind, development: Development, logins: Logins, events: ServerEvents) {
+    this.#kind = kind;
+    this.#request = { scheme: kind.scheme, development, logins };
+    this.#events = events;
+  }
+
+  get development(): Development {
+    return this.#request.development;
+  }
+
+  get logins(): Logins {
+    return withObserved(this.#request);
+  }
+
+  /** Whether a client waits for a copy or for the start. */
+  get isAwaited(): boolean {
+    return this.#waits > 0;
+  }
+
+  /** Starts the server if its files say enough. The error is a reason with its remedy. */
+  prepare(): Promise<Result<unknown, string>> {
+    return this.#work.run(() => this.#start());
+  }
+
+  /** Makes only the dump that `prepare` would need. */
+  dump(): Promise<Result<unknown, string>> {
+    return dumpOf(this.#request, this.#events.onProgress);
+  }
+
+  /** Never rejects. */
+  async serve(client: Client): Promise<void> {
+    this.#frontend ??= this.#kind.load().then(({ frontendOf }) => frontendOf(this));
+    await this.#frontend.then((serve) => serve(client)).catch(() => client.socket.destroy());
+  }
+
+  observe(login: Login): void {
+    observeLogin(this.#request, login);
+  }
+
+  async start(): Promise<Result<RunningServer | null, string>> {
+    return this.running === null ? this.whileWaiting(() => this.#start()) : ok(this.running);
+  }
+
+  whileWaiting<T>(
+    work: (onProgress: (text: string) => void) => Promise<Result<T, string>>,
+  ): Promise<Result<T, string>> {
+    this.#waits++;
+    const run = async (): Promise<Result<T, string>> => {
+      if (this.#failure !== null) return err(this.#failure);
+      const result = await work(this.#events.onProgress).catch((error: unknown) => err(messageOf(error)));
+      if (!result.ok && this.#failure === null) {
+        this.#failure = result.error;
+        this.#events.onRefused(result.error);
+      }
+      return result;
+    };
+    return this.#work.run(run).finally(() => this.#waits--);
+  }
+
+  /** Resolves when the server and its data are gone. */
+  async close(): Promise<void> {
+    this.#failure ??= 'the test has ended';
+    // A copy into the running server ends with it.
+    await this.running?.stop();
+    await this.#work.done;
+    await this.running?.stop();
+    if (this.running !== null) await releasePort(this.running.address.port);
+  }
+
+  async #start(): Promise<Result<RunningServer | null, string>> {
+    if (this.running !== null) return ok(this.running);
+    const dump = await dumpOf(this.#request, this.#events.onProgress);
+    if (!dump.ok || dump.value === null) return dump.ok ? ok(null) : dump;
+    const port = await claimFreePort();
+    const started = port.ok ? await startServer(dump.value.template, port.value) : port;
+    if (!started.ok) {
+      if (port.ok) await releasePort(port.value);
+      return err(`its private server does not start (${started.error})`);
+    }
+    this.running = { ...started.value, dump: dump.value };
+    if (dump.value.unread.length > 0) this.#events.onUnread(dump.value.unread);
+    return ok(this.running);
+  }
+}

@@ -1,0 +1,90 @@
+/** The blockers with which a test is refused for a server, and the settings that give consent. Pure. */
+import { listed } from '../../../base/english.ts';
+import { plainText } from '../../../base/plain-text.ts';
+import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { protocolAtPort, storeOfSocket } from '../../../supervisor/services/protocols.ts';
+import { ciRemedy } from '../policy/consent.ts';
+import type { ServerKind } from './kind.ts';
+import { kinds } from './kinds.ts';
+import { describeServer, keyOf, namedProtocol, type OutsideServer, variablesOf } from './named-servers.ts';
+import { type OtherHost, testHostsRemedy } from './other-hosts.ts';
+
+export interface RefusedServer {
+  readonly server: OutsideServer;
+  /** With the remedy, if there is one besides the consent. */
+  readonly reason: string;
+}
+
+export const notCopied = `only ${listed(
+  kinds.flatMap(({ titles }) => titles),
+  'and',
+)} get a private server`;
+
+export function otherHostsRefusal(hosts: readonly OtherHost[], testHosts: readonly string[]): Qualifier {
+  const lines = [
+    'the test would use servers that are not its own:',
+    ...hosts.map(({ host, source }) => `${host} (${source}): it is not on this machine`),
+    sentence(testHostsRemedy(hosts, testHosts)),
+    ...(hosts.some(({ source }) => source.startsWith('service ')) ? [sentence(ciRemedy)] : []),
+  ];
+  return qualifier('other-host', lines.join('\n  '));
+}
+
+export function noPrivateServer(refused: readonly RefusedServer[]): Qualifier {
+  const lines = refused.map(({ server, reason }) => `${describeServer(server)}: ${reason}`);
+  const servers = refused.map(({ server }) => server);
+  return qualifier(
+    'no-private-server',
+    withConsent(['the test would use data that is not its own:', ...lines], servers),
+  );
+}
+
+/** For a call that has not been made. */
+export function refusedCall(caller: string, server: OutsideServer, isOfStart: boolean): Qualifier {
+  const what = isOfStart ? 'which belongs to clusterctl start' : 'which is outside the test';
+  const text = withConsent([`${caller} calls ${describeServer(server)}, ${what}, and ${notCopied}`], [server]);
+  return qualifier(isOfStart ? 'reaches-development' : 'undeclared-server', text);
+}
+
+/** For a call that has been made, since there is no tap. */
+export function missedCall(caller: string, server: OutsideServer, remedy: string): Qualifier {
+  const text = `${caller} has reached ${describeServer(server)}, and not a server of the test: ${remedy}`;
+  return qualifier('reaches-development', withConsent([text], [server]));
+}
+
+/** For a call that the sandbox has denied. */
+export function deniedCall(caller: string, server: OutsideServer, remedy: string): Qualifier {
+  const text = `${caller} has called ${describeServer(server)}, and not a server of the test, so the sandbox has denied it: ${remedy}`;
+  return qualifier('reaches-development', withConsent([text], [server]));
+}
+
+/** Returns the change that leads a client to the private server, without the tap. */
+export function remedyOfMiss(server: OutsideServer, kind: ServerKind | undefined): string {
+  if (kind === undefined) return notCopied;
+  return kind.defaults?.remedy ?? `let it take the address from ${variablesOf(server).join(' or ') || 'a variable'}`;
+}
+
+function withConsent(lines: readonly string[], servers: readonly OutsideServer[]): string {
+  const consent = `to let tests change the real data, put into clusterctl.yaml ${consentSetting(servers)}`;
+  return [...lines.map(plainText), sentence(plainText(consent)), sentence(ciRemedy)].join('\n  ');
+}
+
+/** Returns one valid setting for all these servers. A declared service keeps its name and its variables. */
+function consentSetting(servers: readonly OutsideServer[]): string {
+  const declarations = new Map<string, string>();
+  for (const server of servers) {
+    const { service, address, sockets } = server;
+    const protocol = namedProtocol(server) ?? protocolAtPort(address?.port ?? 0) ?? storeOfSocket(sockets[0] ?? '');
+    const base = protocol?.schemes[0] ?? (address === null ? 'store' : `port-${address.port}`);
+    let name = service?.name ?? base;
+    for (let number = 2; service === null && declarations.has(name); number++) name = `${base}-${number}`;
+    const variables = service?.env.length ? service.env : keyOf(server) === '' ? variablesOf(server) : [];
+    const where = variables.length > 0 ? `env: [${variables.join(', ')}]` : `address: ${JSON.stringify(keyOf(server))}`;
+    declarations.set(name, `${name}: { ${where}, shareData: true }`);
+  }
+  return `services: { ${[...declarations.values()].join(', ')} }`;
+}
+
+function sentence(text: string): string {
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+}

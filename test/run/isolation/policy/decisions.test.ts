@@ -1,0 +1,254 @@
+/** What a test gets for each server that its files name or its processes call. Only mocks listen, and no process starts. */
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { parse } from 'yaml';
+import { isQualifier, noticeText } from '../../../../src/base/notice.ts';
+import { qualifierLine } from '../../../../src/base/qualifier.ts';
+import { answers } from '../../../../src/base/system/bind.ts';
+import { headlessOptions } from '../../../../src/run/headless.ts';
+import { type CallFacts, decide, type ServerClass } from '../../../../src/run/isolation/policy/decision.ts';
+import { PrivateServers } from '../../../../src/run/isolation/private-servers.ts';
+import { Listeners } from '../../../../src/run/isolation/servers/listeners.ts';
+import type { RunOptions } from '../../../../src/run/options.ts';
+import { planRun } from '../../../../src/run/project/plan.ts';
+import { freePorts } from '../../../support/ports.ts';
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+  vi.restoreAllMocks();
+});
+
+interface Project {
+  /** In all texts, `@UP` is the port of a server that sends `greeting`, and `@DOWN` a closed port. */
+  readonly dotenv?: string;
+  /** A second env file, which the user has typed. */
+  readonly typed?: string;
+  readonly config?: string;
+  readonly procfile?: string;
+  readonly greeting?: string;
+  /** The option `env` of the library. */
+  readonly env?: Readonly<Record<string, string>>;
+  readonly options?: Partial<RunOptions>;
+  readonly hasTap?: false;
+}
+
+async function provide(project: Project) {
+  const { dotenv = '', typed, config = '{}', procfile = 'web: node web.js', greeting = 'HTTP/1.1 400' } = project;
+  const [up = 0, down = 0] = await freePorts(2);
+  const server = createServer((socket) =>
+    socket
+      .on('error', () => {})
+      .resume()
+      .write(greeting),
+  );
+  await once(server.listen(up, '127.0.0.1'), 'listening');
+  // The mock is a server of this process, which would make it the test's own.
+  vi.spyOn(Listeners.prototype, 'ownershipOf').mockImplementation(async ({ port }) =>
+    port === up ? 'outside' : 'absent',
+  );
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  const notices: string[] = [];
+  const servers = new PrivateServers((notice) =>
+    notices.push(isQualifier(notice) ? qualifierLine(notice) : noticeText(notice)),
+  );
+  onTestFinished(async () => {
+    await servers.close();
+    server.close();
+    rmSync(folder, { recursive: true });
+  });
+  const filled = (text: string) => text.replaceAll('@UP', `${up}`).replaceAll('@DOWN', `${down}`);
+  const files = {
+    '.env': dotenv,
+    typed: typed ?? '',
+    'clusterctl.yaml': `envFiles: [.env]\n${config === '{}' ? '' : config}`,
+    Procfile: procfile,
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), filled(text));
+  const variables = Object.fromEntries(Object.entries(project.env ?? {}).map(([name, value]) => [name, filled(value)]));
+  const options = {
+    ...headlessOptions({ procfile: join(folder, 'Procfile'), stateDir: '', variables, callerPid: process.pid }),
+    ...(typed !== undefined && { envFiles: [[join(folder, 'typed')]], hasTypedEnvFiles: true }),
+    ...project.options,
+  };
+  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+  const plan = await planRun(options, { report: () => {}, checkKeys: () => [] });
+  if (!plan.ok) throw new Error('the project is invalid');
+  await servers.begin(plan.value);
+  const hasTap = project.hasTap ?? true;
+  servers.setLinks({ processes: hasTap, commands: hasTap, sockets: hasTap }, null);
+  const provided = await servers.provide(plan.value);
+  return {
+    servers,
+    up,
+    down,
+    plan: plan.value,
+    notices,
+    refusal: provided.ok ? null : notices.join('\n'),
+    call: () => servers.router.judgeCall('web', { host: '127.0.0.1', port: up }),
+  };
+}
+
+describe('a test is refused before its start', () => {
+  it.for<[string, Project, RegExp]>([
+    [
+      'another store without the tap',
+      { dotenv: 'DB=mongodb://localhost:@UP/shop', hasTap: false },
+      /\(DB\): only PostgreSQL/,
+    ],
+    [
+      'its variable in an entry',
+      { config: 'processes: { web: { env: { Q: "amqp://localhost:@UP" } } }', hasTap: false },
+      /\(Q\)/,
+    ],
+    ['its assignment in a command', { procfile: 'web: Q=amqp://localhost:@UP node web.js', hasTap: false }, /\(Q\)/],
+    [
+      'a verified certificate',
+      { dotenv: 'DB=postgres://localhost:@UP/shop?sslmode=verify-full' },
+      /use sslmode=require/,
+    ],
+    ['several hosts', { dotenv: 'DB=postgres://localhost:@UP,localhost:@DOWN/shop' }, /lists several hosts/],
+    ['Redis with TLS', { dotenv: 'R=rediss://localhost:@UP' }, /no TLS.*no-private-server/s],
+    ['a URL that cannot be read', { dotenv: 'DB=postgres://localhost:99999/shop' }, /cannot be read/],
+    [
+      'a down service with a dependent',
+      { config: 'services: { db: @DOWN }\nprocesses: { web: { dependsOn: [db] } }' },
+      /it is down, and web/,
+    ],
+    [
+      'an unset password',
+      { dotenv: 'R=redis://localhost:@UP', config: 'services: { r: { env: R, password: $NOWHERE } }' },
+      /password refers to/,
+    ],
+    ['another machine', { dotenv: 'SMTP_HOST=192.0.2.1' }, /testHosts: \["192.0.2.1"\].*other-host/s],
+    [
+      'another port of a shared machine',
+      { dotenv: 'Q=amqp://192.0.2.1\nDB=mysql://192.0.2.1', config: 'services: { q: { env: Q, shareData: true } }' },
+      /^[^\n]*\n {2}192.0.2.1 \(DB\)[^\n]*\n {2}If/,
+    ],
+  ])('for %s', async ([, project, reason]) => {
+    expect((await provide(project)).refusal).toMatch(reason);
+  });
+
+  it('for an undeclared machine, whatever the variable of CI says', async () => {
+    vi.stubEnv('CLUSTERCTL_SHARE_DATA', '1');
+    const project = { dotenv: 'DB=mongodb://localhost:@UP\nQ=amqp://192.0.2.1', config: 'services: { q: { env: Q } }' };
+    expect((await provide(project)).refusal).toBeNull();
+    expect((await provide({ dotenv: project.dotenv })).refusal).toContain('192.0.2.1 (Q)');
+  });
+
+  it('with one setting that lets it run, also for two stores of a kind', async () => {
+    const dotenv = 'A=mongodb://localhost:@UP/shop\nB=mongodb://localhost:99999/shop';
+    const [, setting = ''] =
+      /put into clusterctl.yaml (.*)\.$/m.exec((await provide({ dotenv, hasTap: false })).refusal ?? '') ?? [];
+    expect(parse(setting)).toMatchObject({
+      services: { mongodb: { shareData: true }, 'mongodb-2': { shareData: true } },
+    });
+  });
+});
+
+describe('a call', () => {
+  it.for<[string, Project]>([
+    ['a server that nothing names', {}],
+    ['another store', { dotenv: 'DB=mongodb://localhost:@UP/shop' }],
+    ['a store in a variable of any name', { dotenv: 'SUPABASE_URL=http://localhost:@UP' }],
+    ['a service', { config: 'services: { api: @UP }' }],
+    ['a service of a typed -e', { typed: 'Q=amqp://localhost:@UP', config: 'services: { q: { env: Q } }' }],
+    [
+      'a server that a typed -e and the files of start name',
+      { dotenv: 'API=http://localhost:@UP', typed: 'Q=amqp://localhost:@UP' },
+    ],
+    ['a server whose consent is in an env file', { dotenv: 'CLUSTERCTL_SHARE_DATA=1' }],
+  ])('to %s is refused, with a setting that allows it', async ([, project]) => {
+    const { refusal, call, notices, up } = await provide(project);
+    expect([refusal, await call()]).toEqual([null, { type: 'refuse' }]);
+    const [, setting = ''] =
+      /^.*web calls .*\n.*put into clusterctl.yaml (.*)\.\n.*\[undeclared-server\]$/.exec(notices.join()) ?? [];
+    const config = setting.replace(`:${up}`, ':@UP');
+    expect(await (await provide({ ...project, config })).call()).toEqual({ type: 'direct' });
+  });
+
+  it.for<[string, Project]>([
+    ['under start', { dotenv: 'DB=mongodb://localhost:@UP', options: { isIsolated: false } }],
+    ['beside only etcd', { dotenv: 'DB=mongodb://localhost:@UP', procfile: 'etcd: etcd' }],
+    ['to a server of a typed -e', { typed: 'DB=postgres://localhost:@UP' }],
+    ['to a server in env of the library', { env: { MOCK_PORT: '@UP' } }],
+    ['to a named mail catcher', { dotenv: 'SMTP_HOST=localhost\nSMTP_PORT=@UP' }],
+    ['to a mail catcher that greets', { greeting: '220 ready\r\n' }],
+    ['to a proxy', { dotenv: 'https_proxy=http://127.0.0.1:@UP' }],
+  ])('%s is made', async ([, project]) => {
+    const { refusal, call } = await provide(project);
+    expect([refusal, await call()]).toEqual([null, { type: 'direct' }]);
+  });
+
+  it.for([
+    ['+PONG\r\n', 'redis'],
+    ['N', 'postgres'],
+  ])('to a server that responds with %j goes to a stand-in, which is a service', async ([greeting = '', name]) => {
+    const { call, up, servers } = await provide({ greeting });
+    const verdict = await call();
+    expect(verdict).toMatchObject({ type: 'port', service: `${name}-${up}` });
+    expect([servers.services(true), servers.services(false)]).toMatchObject([
+      [],
+      [{ name: `${name}-${up}`, isPrivate: true }],
+    ]);
+  });
+});
+
+it('without the tap, a variable of any name gets a stand-in, whose first call ends the test', async () => {
+  const { servers, plan, up, notices } = await provide({
+    dotenv: 'SUPABASE_URL=http://localhost:@UP/a',
+    hasTap: false,
+  });
+  const spec = { name: 'web', command: 'web', env: plan.environment, endpoint: null, ready: { type: 'started' } };
+  const { env } = await servers.lead(spec as Parameters<typeof servers.lead>[0], false);
+  const port = Number(new URL(env['SUPABASE_URL'] ?? '').port);
+  expect(port).not.toBe(up);
+  await answers('127.0.0.1', port);
+  await vi.waitFor(() => expect(notices.join()).toContain(`calls localhost:${up}`), { timeout: 30_000 });
+});
+
+it.for<[string, Project]>([
+  ['runs', { dotenv: 'DB=mysql://localhost:@DOWN', procfile: 'db: mysqld' }],
+  ['names', { dotenv: 'DB=mysql://localhost:@DOWN', procfile: 'db: ./serve @DOWN' }],
+  ['declares', { dotenv: 'DB=mysql://localhost:@DOWN', config: 'processes: { web: { port: @DOWN } }' }],
+])('an address that an entry %s stays', async ([, project]) => {
+  expect((await provide(project)).servers.variablesFor({}, 'library')).not.toHaveProperty('DB');
+});
+
+it('without the tap, a server that is down gets a closed port, also in the variables that a command lacks', async () => {
+  const { servers, down } = await provide({ dotenv: 'DB=mysql://app@localhost:@DOWN/shop\nDB_PORT=@DOWN\nOTHER=1' });
+  const { DB, DB_PORT: port, OTHER } = servers.variablesFor({}, 'library');
+  expect([DB, OTHER]).toEqual([`mysql://app@127.0.0.1:${port}/shop`, undefined]);
+  expect(Number(port)).not.toBe(down);
+  expect(servers.failureHints()).toMatchObject([{ code: 'closed-port' }]);
+});
+
+it.for<[Partial<CallFacts>, ServerClass, string]>([
+  [{ ownership: 'own' }, 'private', 'direct'],
+  [{ ownership: 'absent', isStoreAddress: true }, 'other', 'direct'],
+  [{ ownership: 'new' }, 'private', 'direct'],
+  [{ ownership: 'new', isStoreAddress: true }, 'private', 'closed'],
+  [{ ownership: 'related' }, 'store', 'direct'],
+  [{ ownership: 'related' }, 'private', 'private'],
+  [{ isCommand: true }, 'other', 'direct'],
+  [{ isCommand: true }, 'store', 'refused'],
+  [{ isCommand: true }, 'private', 'private'],
+  [{ isCommand: true, ownership: 'start' }, 'other', 'refused'],
+  [{ ownership: 'start' }, 'mail', 'direct'],
+  [{ ownership: 'start', isDevelopmentCopy: true }, 'private', 'refused'],
+])('%j with a server of the class %s is %s', async ([facts, serverClass, decision]) => {
+  const usual = { ownership: 'outside', isStoreAddress: false, isCommand: false, isDevelopmentCopy: false } as const;
+  expect(await decide({ ...usual, ...facts, classify: async () => serverClass })).toBe(decision);
+});
+
+it('without the tap, a call to a port that was down is judged again once a server of development listens there', async () => {
+  const { servers, down } = await provide({ hasTap: false });
+  const call = () => servers.router.judgePreloaded('web', { host: '127.0.0.1', port: down });
+  expect(await call()).toEqual({ type: 'direct' });
+  vi.mocked(Listeners.prototype.ownershipOf).mockResolvedValue('outside');
+  expect(await call()).toEqual({ type: 'refuse' });
+});

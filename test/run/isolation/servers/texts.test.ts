@@ -1,0 +1,72 @@
+/** How connection strings, variables and statements are read and changed. */
+import { expect, it } from 'vitest';
+import { copiedBytesMax, sizeRefusal } from '../../../../src/run/isolation/servers/archive.ts';
+import { loginIn } from '../../../../src/run/isolation/servers/logins.ts';
+import { loadProblem } from '../../../../src/run/isolation/servers/postgres/load.ts';
+import { databaseUse } from '../../../../src/run/isolation/servers/postgres/wire.ts';
+import { movedCommand, movedVariables } from '../../../../src/supervisor/services/moved-addresses.ts';
+
+const moves = [{ from: { host: 'localhost', port: 5432 }, to: { host: '127.0.0.1', port: 9 } }];
+
+it.for([
+  ['postgres://app:p@ss@127.0.0.1/shop?a=b', 'postgres://app:p@ss@127.0.0.1:9/shop?a=b'],
+  ['db+postgresql://[::1]/shop', 'db+postgresql://127.0.0.1:9/shop'],
+  ['jdbc:postgresql://localhost:5432/shop', 'jdbc:postgresql://127.0.0.1:9/shop'],
+  ['postgres:///shop', 'postgres://127.0.0.1:9/shop'],
+  ['postgres://app@/shop?host=/run/db&a=b&port=5432', 'postgres://app@127.0.0.1:9/shop?a=b'],
+  ['host=localhost port=5432 dbname=shop', 'host=127.0.0.1 port=9 dbname=shop'],
+  ['host=localhost dbname=shop', 'host=127.0.0.1 dbname=shop port=9'],
+  ['dbname=shop', 'dbname=shop host=127.0.0.1 port=9'],
+  ['pgsql:host=localhost;dbname=shop', 'pgsql:host=127.0.0.1;dbname=shop;port=9'],
+  ['Host=localhost;Database=shop;', 'Host=127.0.0.1;Database=shop;port=9'],
+  ['{"url":"postgres://localhost/shop"}', '{"url":"postgres://127.0.0.1:9/shop"}'],
+  ['postgres://localhost:5433/shop', undefined],
+  ['5432', undefined],
+])('%s becomes %s', ([value, moved]) => {
+  expect(movedVariables({ NAME: value }, moves)['NAME']).toBe(moved);
+});
+
+it('a port of any name moves with its host, but not the PORT of the process', () => {
+  const env = { ANY_HOST: 'localhost', ANY_PORT: '5432', PORT: '5432', FAR_HOST: 'db.example', FAR_PORT: '5432' };
+  expect(movedVariables(env, moves)).toEqual({ ANY_HOST: '127.0.0.1', ANY_PORT: '9' });
+});
+
+it('a command gets the new address in its URLs and assignments', () => {
+  expect(movedCommand('DB_PORT="5432" web --db postgres://localhost/shop --threads 5432', moves)).toBe(
+    'DB_PORT="9" web --db postgres://127.0.0.1:9/shop --threads 5432',
+  );
+});
+
+it.for([
+  ['postgres://app:p%40ss@localhost:5432/my%20shop?sslmode=require', 'app', 'p@ss', 'my shop'],
+  ['postgres://app:a/b#c@d@localhost/shop', 'app', 'a/b#c@d', 'shop'],
+  ['jdbc:postgresql://localhost/shop?user=app&password=pw', 'app', 'pw', 'shop'],
+  ['redis://:pw@localhost', '', 'pw', ''],
+  ['postgres://localhost:5432', '', '', ''],
+  ["host=localhost port=5432 user=app password='a b' dbname=shop", 'app', 'a b', 'shop'],
+  ['Host=localhost;Port=5432;Username=app;Password=pw;Database=shop', 'app', 'pw', 'shop'],
+])('%s has a login', ([text = '', user, password, database]) => {
+  expect(loginIn(text)).toEqual({ user, password, database });
+});
+
+it.for([
+  ['DROP DATABASE IF EXISTS "My ""Shop"""', { dropped: 'My "Shop"' }],
+  ['/* a */ -- b\n create database Copy with template = shop;', { created: 'copy', used: ['shop'] }],
+  ['alter database shop rename to "old"', { used: ['shop'], created: 'old' }],
+  ['select 1; GRANT ALL ON DATABASE a, "B, c" TO d; alter database e set work_mem = 64', { used: ['a', 'B, c', 'e'] }],
+  ['select datname from pg_catalog.pg_database', {}],
+  ["insert into notes values ('drop database shop')", {}],
+  ['select current_database()', null],
+] as const)('%s is read as %j', ([sql, use]) => {
+  expect(databaseUse(sql)).toEqual(use && { used: [], created: null, dropped: null, ...use });
+});
+
+it('earlier copies count for the limit', () => {
+  expect(sizeRefusal([{ name: 'big', bytes: copiedBytesMax }], 0)).toBeNull();
+  expect(sizeRefusal([{ name: 'big', bytes: copiedBytesMax }], 1)).toMatch(/512 MiB.*big \(537 MB\)/);
+});
+
+it('a failed load names its cause, and quotes no row', () => {
+  expect(loadProblem('ERROR:  invalid input syntax for type money: "12 secrets"')).not.toContain('secrets');
+  expect(loadProblem('PANIC:  could not write to file: No space left on device')).toMatch(/disk is full.*TMPDIR/);
+});
