@@ -7,6 +7,7 @@ import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { pause } from '../base/pause.ts';
 import type { Result } from '../base/result.ts';
 import { SummaryRecorder } from '../library/summary-recorder.ts';
+import { testEndpointsEnv } from '../run/addresses/own-addresses.ts';
 import { runVariables } from '../run/addresses/variables.ts';
 import { defaultGraceMs } from '../run/options.ts';
 import { readyTimeoutMs } from '../run/processes/ready.ts';
@@ -90,8 +91,9 @@ export class TestTask implements RunTask {
     const judgeTest = this.#warnings.watch(run);
     const ready = await this.#becomeReady(run);
     if (ready.ok) await run.lookForHarm();
+    const endpoints = ready.ok ? await testEndpointsEnv(run) : {};
     const mayRun = ready.ok && !run.ending.aborted && run.refusal === null;
-    const code = mayRun ? await this.#runCommand(run) : ready.ok ? exitCode.failed : ready.error;
+    const code = mayRun ? await this.#runCommand(run, endpoints) : ready.ok ? exitCode.failed : ready.error;
     if (mayRun) await run.lookForHarm();
     if (mayRun && !this.#isAbandoned) await judgeTest();
     const hasFailed = code !== exitCode.ok || this.#warnings.preventPass;
@@ -124,7 +126,7 @@ export class TestTask implements RunTask {
     this.summary = this.#beforeShutdown ?? this.#recorder?.text(summaryForm) ?? '';
   }
 
-  async #runCommand(run: Run): Promise<number> {
+  async #runCommand(run: Run, endpoints: EnvironmentVariables): Promise<number> {
     const { supervisor, ending } = run;
     const tag = supervisor.newTag();
     const outer = process.env[tagVariable] ?? '';
@@ -132,6 +134,7 @@ export class TestTask implements RunTask {
       {
         ...run.commandEnvironment(process.env, 'test'),
         ...runVariables(supervisor.processes, this.#run.stateDir),
+        ...endpoints,
         ...madeCertificatesEnv(supervisor.processes.map(({ spec }) => spec)),
         [tagVariable]: outer === '' ? tag : `${outer}/${tag}`,
       },

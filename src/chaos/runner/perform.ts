@@ -219,7 +219,7 @@ class ScenarioRun {
       steering: { members, progress, around: this.#load.aroundSequence },
     });
     run.beforeFaultCommand = (command) => this.#steps.beforeFaultCommand(command);
-    if (request.scenario.isFromSearch) run.faults.beforeTimedHeal = (forMs) => this.#context.untilProbesDecide(forMs);
+    run.faults.beforeTimedHeal = (forMs) => this.#context.untilProbesDecide(forMs);
     this.#startup = new Startup(request, this.#context, {
       run: (steps) => this.#carryOut(steps),
       awaitAimedKills: () => this.#steps.awaitAimedKills(),

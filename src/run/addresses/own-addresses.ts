@@ -1,12 +1,19 @@
 /** Gives processes, and clients beside the run, addresses of their own for the others. These lead through the relay. */
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { Relay } from '../../faults/links/relay.ts';
 import { needsRelay, roleTargets } from '../../faults/model/target-resolver.ts';
-import { endpointsVariable, neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
+import { endpointsValue, endpointsVariable, neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import { declaredClusters, type Participant, testCaller } from '../../supervisor/participant.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { portVariables } from './variables.ts';
+
+interface TestedRun {
+  readonly supervisor: { readonly processes: readonly { readonly spec: ProcessSpec }[] };
+  readonly relay: Relay | null;
+  readonly options: { readonly links: boolean };
+}
 
 /** More clients beside a run are refused. Each takes a port for every member. */
 const clientsMax = 100;
@@ -88,6 +95,14 @@ export async function clientEndpoints(
 /** Returns the URL at which a test of the libraries reaches a member. With the relay, `offline` makes it silent. */
 export async function testEndpoint(member: string, url: string, ports: Relay | null): Promise<string> {
   return ports === null ? url : relayedUrl(testCaller, member, url, ports);
+}
+
+/** Returns the CLUSTERCTL_ENDPOINTS of a test's command with `--links`, which `offline` makes silent as well. */
+export async function testEndpointsEnv({ supervisor, relay, options }: TestedRun): Promise<EnvironmentVariables> {
+  const urls = supervisor.processes.flatMap(({ spec: { name, endpoint } }) =>
+    options.links && endpoint !== null ? testEndpoint(name, endpoint.url, relay) : [],
+  );
+  return urls.length === 0 ? {} : { [endpointsVariable]: endpointsValue(await Promise.all(urls)) };
 }
 
 /** Changes only the port, so that certificates still match. Unix sockets and hosts without the relay stay direct. */

@@ -41,6 +41,52 @@ it("silences a member for the library's endpoints, which an isolation does not",
   await cluster.check();
 }, 120_000);
 
+it('silences a member for the command of a test', async () => {
+  const script = `const [first, second] = process.env.CLUSTERCTL_ENDPOINTS.split(',');
+const version = (url, ms) => fetch(url + '/version', { signal: AbortSignal.timeout(ms) }).then((r) => r.status, (error) => error.name);
+await version(first, 30_000);
+(await import('node:child_process')).execFileSync(${JSON.stringify(program)}, ['fault', 'offline', 'etcd1']);
+console.log('responses:', await version(first, 500), await version(second, 30_000));`;
+  writeFileSync(join(cwd, 'test.mjs'), script);
+  const words = ['test', '--members', '3', '--links', '--', process.execPath, 'test.mjs'];
+
+  const ran = await execa(program, words, { cwd, env: { TMPDIR: cwd }, reject: false, all: true });
+
+  expect([ran.all, ran.exitCode]).toEqual([expect.stringContaining('responses: TimeoutError 200'), 0]);
+}, 120_000);
+
+it('fails an application that throttles its changes, although the fault is due before the change', async () => {
+  // It reads the copy of one member. Until the file `hurry` exists, it shows a change only 3 s later.
+  const app = `const [first] = process.env.CLUSTERCTL_ENDPOINTS.split(',');
+let shown = '';
+const read = () => fetch(first + '/v3/kv/range', { method: 'POST', body: '{"key":"aw==","serializable":true}' }).then((r) => r.json());
+(async () => { for (;;) {
+  const value = atob((await read().catch(() => ({}))).kvs?.[0].value ?? '');
+  await new Promise((resolve) => setTimeout(resolve, value === shown || require('fs').existsSync('hurry') ? 20 : 3000));
+  shown = value;
+} })();
+require('http').createServer((_, response) => response.end(shown)).listen(process.env.PORT, '127.0.0.1');`;
+  writeFileSync(join(cwd, 'throttled.cjs'), app);
+  writeFileSync(
+    join(cwd, 'throttled.yaml'),
+    `run: node throttled.cjs
+load: false
+probes: { fresh: { put: k, http: "http://127.0.0.1:$PORT/", outage: 6s } }
+steps: [{ wait: 1s }, { fault: partition --isolate etcd1, for: 6100ms }, { run: touch hurry }]
+settle: 1s
+`,
+  );
+
+  const ran = await execa(program, ['chaos', 'run', 'throttled.yaml'], {
+    cwd,
+    env: { TMPDIR: cwd },
+    reject: false,
+    all: true,
+  });
+
+  expect([ran.all, ran.exitCode]).toEqual([expect.stringContaining('the last change of k has not arrived'), 1]);
+}, 120_000);
+
 it.each(['auto', 'off'])(
   'fails a scenario whose application has no timeout, with the tap %s',
   async (tap) => {

@@ -227,15 +227,19 @@ export class StepContext {
   }
 
   /**
-   * Holds the fault of a trial until each probe that has failed under it is steady or over its limit. Otherwise a heal
-   * would end intermittent failures before they count. A fault whose `for` is below a probe's limit is short on purpose.
+   * Holds a fault whose time is over until the change that a probe has written under it has arrived, or is overdue. A
+   * trial also holds it until each probe that has failed under it is steady or over its limit. Otherwise the heal would
+   * end a failure before it counts. A fault whose `for` is below a probe's limit is short on purpose.
+   *
+   * Example: with a throttle of 5 s, the first write under a fault of 13 s comes after 5 s. Without the wait, a dead
+   * watch would look like an outage of 8 s, and pass a limit of 10 s.
    */
   async untilProbesDecide(forMs = Number.POSITIVE_INFINITY): Promise<void> {
-    // An application that throttles its changes delays the next write, which then meets only the rest of the fault.
     const changes = [...this.awaitedChanges].filter(([, { limitMs }]) => limitMs < forMs);
     const areDecided = () =>
       changes.every(([name, change]) => this.awaitedChanges.get(name) !== change) &&
-      this.pendingProbes.values().every(({ limitMs, isViolated }) => isViolated || limitMs >= forMs);
+      (!this.isFromSearch ||
+        this.pendingProbes.values().every(({ limitMs, isViolated }) => isViolated || limitMs >= forMs));
     await pollUntil(areDecided, { timeoutMs: Number.POSITIVE_INFINITY, signal: this.interrupted, clock: this.clock });
   }
 

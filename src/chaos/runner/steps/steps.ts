@@ -169,6 +169,11 @@ export class StepRunner {
     while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
       await Promise.race([run.changed(1_000), ...this.#lasting]);
     }
+    // A fault whose time is over may still be held for a probe.
+    const timesMs = run.faults
+      .faults()
+      .flatMap(({ injectedMs, healsMs }) => (healsMs === null ? [] : healsMs - injectedMs));
+    if (!this.#hasStopped && timesMs.length > 0) await this.#context.untilProbesDecide(Math.max(...timesMs));
     const healable = () => run.faults.faults().flatMap(({ id }) => (this.#faults.unhealed.has(id) ? [] : id));
     await this.#untilChecksRecover(healable());
     if (!this.#hasStopped) await this.#rechecks.beforeHeal();

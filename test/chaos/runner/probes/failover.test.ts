@@ -73,9 +73,7 @@ async function run(text: string, stack: Stack) {
       for (const name of targets) down.add(name);
       if (targets.includes('a') && promotesMs !== null) clock.after(promotesMs, promote);
       const { forMs } = command;
-      const isHeld = scenario.isFromSearch === true;
-      if (forMs !== undefined)
-        clock.after(forMs, isHeld ? () => void context.untilProbesDecide(forMs).then(heal) : heal);
+      if (forMs !== undefined) clock.after(forMs, () => void context.untilProbesDecide(forMs).then(heal));
     }
     return ok({ text: '', faults: observed.faults.faults().slice(-1) });
   }
@@ -335,7 +333,7 @@ it('says that no failover was tested if the heal has released a slow probe', asy
   expect([outcome, detail]).toEqual(['passed', expect.stringContaining(untested)]);
 });
 
-it('holds the fault of a trial until the change that is under way has arrived or is overdue', async () => {
+it('holds a timed fault until the change that is under way has arrived or is overdue', async () => {
   const { clock, run: observed } = new FakeCluster();
   const options = { clock, interrupted: new AbortController().signal, scenario: scenarioOf('load: false') };
   const context = new SimulatedContext(observed as unknown as SimulatedRun, options, async () => 0);
