@@ -72,6 +72,7 @@ async function afterAlarm(healAll: () => Promise<Result<FaultReply, string>>): P
     run,
     interrupted: never,
     faults: { healed: () => isHealed, timeline: { records: [] } },
+    untilProbesDecide: async () => {},
   } as unknown as StepContext;
   const steps = new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} });
   await steps.carryOut([alarm]);
