@@ -367,6 +367,7 @@ export class Run {
   /** Call this before the first step or command of a test, and after the last. Refuses a test that uses what is not its own. */
   async lookForHarm(): Promise<void> {
     await this.calls.look();
+    if (this.refusal === null) await this.#resources.privateFiles.look(this.supervisor.processes, this.ending);
     if (this.refusal === null)
       await this.#resources.sharing.lookForDatabases(this.supervisor.processes, this.copiedPaths);
   }

@@ -81,10 +81,10 @@ describe.skipIf(!existsSync(oldestNode))('a project on Node 22 (needs OLDEST_NOD
       const { execFile } = require('node:child_process');
       const store = net.createServer((socket) => socket.end('stand-in')).listen(0, '127.0.0.1');
       const guard = net.createServer((socket) => socket.once('data', () => socket.end(String(store.address().port))));
-      guard.listen('guard.sock', () => {
+      fs.copyFileSync('../node_modules/clusterctl/dist/preload/clusterctl-guard.cjs', 'guard.cjs');
+      guard.listen('preload.sock', () => {
         const client = "net.connect(1, '127.0.0.1').pipe(process.stdout)";
-        const env = { ...process.env, CLUSTERCTL_GUARD: 'guard.sock' };
-        execFile('node', ['--require', '../node_modules/clusterctl/dist/preload/clusterctl-guard.cjs', '-e', client], { env }, (error, output) => {
+        execFile('node', ['--require', './guard.cjs', '-e', client], (error, output) => {
           console.log(error ?? output);
           process.exit();
         });

@@ -55,9 +55,10 @@ export interface System {
   listening(ports: readonly number[]): Promise<readonly number[]>;
   /**
    * Resolves to the listening TCP sockets, or to null if the system does not tell. On macOS these are only the sockets
-   * of this user. It costs tens of milliseconds of CPU time, outside the event loop.
+   * of this user. It costs tens of milliseconds of CPU time, outside the event loop. With `pids`, it may leave out the sockets of
+   * other processes, and costs less.
    */
-  listeners(): Promise<ListenerTable | null>;
+  listeners(pids?: readonly number[]): Promise<ListenerTable | null>;
   /** Returns the sockets of the last `listeners` that a process still has open. Cheap, and so always empty on macOS. */
   knownListeners(pid: number): readonly Listener[];
   /** Returns the process that listens on a port, or null. Scans all processes, so call it only for ports in use. */

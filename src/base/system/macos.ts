@@ -163,8 +163,13 @@ async function listening(ports: readonly number[]): Promise<readonly number[]> {
   return ports.filter((_, at) => taken[at]);
 }
 
-async function listeners(): Promise<ListenerTable | null> {
-  const output = await lsofOutput(['-iTCP', '-sTCP:LISTEN', '-Fpdn']);
+async function listeners(pids?: readonly number[]): Promise<ListenerTable | null> {
+  const output = await lsofOutput([
+    ...(pids === undefined ? [] : ['-a', '-p', pids.join()]),
+    '-iTCP',
+    '-sTCP:LISTEN',
+    '-Fpdn',
+  ]);
   return output === null ? null : parseLsofListeners(output);
 }
 

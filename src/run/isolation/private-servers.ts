@@ -107,6 +107,11 @@ export class PrivateServers {
     return this.#replacements?.sandbox.wrapperFor(role);
   }
 
+  /** Whether a private server of the test has the rows of development. */
+  get copiesRows(): boolean {
+    return this.#replacements?.substitutes.all.some(({ kind }) => kind !== undefined && !kind.startsEmpty) === true;
+  }
+
   /** Whether a client waits for a copy. */
   get isAwaited(): boolean {
     return this.#replacements?.substitutes.isAwaited === true;

@@ -204,9 +204,13 @@ async function admitted(
   planned: readonly Prepared[],
   starting: readonly Spec[],
   plan: RunPlan,
-  { sharing, privateFiles, movedPorts }: RunResources,
+  { sharing, privateServers, privateFiles, movedPorts }: RunResources,
 ): Promise<Result<readonly Prepared[], string>> {
-  await privateFiles.provide(planned.map(({ process }) => process));
+  await privateFiles.provide(
+    planned.map(({ process }) => process),
+    plan,
+    privateServers.copiesRows,
+  );
   const prepared = planned.map((one) => ({ ...one, process: movedPorts.lead(privateFiles.lead(one.process)) }));
   const all = prepared.map(({ process }) => process);
   await movedPorts.reportUnmoved(

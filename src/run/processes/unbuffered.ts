@@ -5,6 +5,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { keepFile } from '../../supervisor/small-files.ts';
 import { userStateFolder } from '../../supervisor/user-state.ts';
+import { type Loader, loaderVariables } from '../programs/preloads.ts';
 
 const rubyFeature = 'clusterctl_unbuffered';
 
@@ -25,11 +26,8 @@ export function unbufferedVariables(
 function rubyVariables(env: EnvironmentVariables, file: string): EnvironmentVariables {
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   keepFile(file, 'STDOUT.sync = true\n', 0o644);
-  const before = (own: string, name: string, separator: string) => ({
-    [name]: env[name]?.split(separator).includes(own) ? env[name] : [own, env[name]].filter(Boolean).join(separator),
-  });
+  const required = (name: string): Loader => ({ variable: 'RUBYOPT', item: `-r${name}`, separator: ' ' });
   // RUBYOPT has no quoting. A path is better where it works, because a script may replace RUBYLIB.
-  return /\s/.test(file)
-    ? { ...before(`-r${rubyFeature}`, 'RUBYOPT', ' '), ...before(dirname(file), 'RUBYLIB', delimiter) }
-    : before(`-r${file}`, 'RUBYOPT', ' ');
+  const byName = [required(rubyFeature), { variable: 'RUBYLIB', item: dirname(file), separator: delimiter }];
+  return loaderVariables(env, /\s/.test(file) ? byName : [required(file)]);
 }

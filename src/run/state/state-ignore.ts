@@ -2,7 +2,7 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { createIfMissing, namesIn, readIfThere, removeIfThere } from '../../supervisor/small-files.ts';
-import { trackedFiles } from '../../supervisor/watch/repository.ts';
+import { isInRepository, trackedFiles } from '../../supervisor/watch/repository.ts';
 
 const rules = '# Created by clusterctl. This folder has data and private keys.\n*\n';
 
@@ -36,9 +36,4 @@ export function isIgnoringItself(stateDir: string): boolean {
 
 export function ignoreFileOf(stateDir: string): string {
   return join(stateDir, '.gitignore');
-}
-
-/** Outside a repository git is not run, because macOS would offer to install git. */
-function isInRepository(folder: string): boolean {
-  return existsSync(join(folder, '.git')) || (dirname(folder) !== folder && isInRepository(dirname(folder)));
 }

@@ -42,6 +42,11 @@ export function trackedFiles(folder: string, name: string): readonly string[] | 
   return askGit(folder, 'ls-files', '-z', '--cached', '--', name)?.split('\0').slice(0, -1) ?? null;
 }
 
+/** Outside a repository git must not be run, because macOS would offer to install git. */
+export function isInRepository(folder: string): boolean {
+  return existsSync(join(folder, '.git')) || (dirname(folder) !== folder && isInRepository(dirname(folder)));
+}
+
 function askGit(top: string, ...args: readonly string[]): string | null {
   // Reading the index would otherwise run the program that the repository names as its monitor.
   const ask = () =>

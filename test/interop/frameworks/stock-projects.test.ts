@@ -80,6 +80,20 @@ urlpatterns += [path("purge", purge)]
     expect(await check(run, 'db.sqlite3 media')).toEqual(Array(3).fill('invoice 0'));
   });
 
+  it('Django is refused behind a launcher that hides the hook, although an earlier command has loaded it', async () => {
+    const files = {
+      Procfile: 'web: python3 manage.py check && sh launch.sh python3 manage.py runserver $PORT --noreload',
+      'clusterctl.yaml': 'processes: { web: { ready: { tcp: $PORT } } }',
+      'launch.sh': 'PYTHONPATH=agent:$PYTHONPATH exec "$@"',
+      'agent/sitecustomize.py': '',
+    };
+    await using run = runs.open({ files, env });
+    const output = await run.shell(`django-admin startproject shop . && python3 manage.py migrate > /dev/null
+      clusterctl test -- echo the command has run 2>&1 || echo "exit $?"`);
+    expect(output).toMatch(/web: Django has not loaded .* may change the database db\.sqlite3.*exit 1$/s);
+    expect(output).not.toContain('the command has run');
+  });
+
   it('a Redis entry is empty, and gets the calls to its usual port', async () => {
     const [port] = await freePorts(1);
     const files = {

@@ -2,16 +2,19 @@
 import { createHash } from 'node:crypto';
 import { constants, existsSync, statSync } from 'node:fs';
 import { copyFile, mkdir, readdir, realpath, rename, rm, stat } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { isWithin } from '../../../base/paths.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { resolveLinks } from '../../../faults/disk/folder.ts';
-import { isSqlite, withMovedPaths } from './databases.ts';
+import { databaseName, isSqlite, withMovedPaths } from './databases.ts';
+import { pathOf, valueFor } from './named-folders.ts';
 
 export type DataKind = 'database' | 'folder';
+/** Returns the copy of exactly this real path, if it has one. */
+type CopyOf = (real: string) => string | undefined;
 
 /** The database comes last, because its presence says that the copy is complete. SQLite rebuilds `-shm`. */
 const sqliteParts = ['-wal', '-journal', ''];
@@ -26,11 +29,36 @@ export function copiesFolder(stateDir: string): string {
 
 /** Returns `env` with the paths of the copies that the test with this state folder has. */
 export function withCopies(env: EnvironmentVariables, cwd: string, stateDir: string): EnvironmentVariables {
-  const copyOf = (path: string): string | undefined =>
-    isSqlite(path) ? [copyPathOf(resolveLinks(path), copiesFolder(stateDir))].find(existsSync) : undefined;
-  return Object.fromEntries(
-    Object.entries(env).map(([name, value]) => [name, value && withMovedPaths(value, cwd, copyOf)]),
-  );
+  const folder = copiesFolder(stateDir);
+  return { ...env, ...copyVariables(env, cwd, (real) => [copyPathOf(real, folder)].find(existsSync)) };
+}
+
+/** Returns the variables of `env` that name a copied SQLite file, or a path in a copied folder, with the paths of the copies. */
+export function copyVariables(
+  env: EnvironmentVariables,
+  cwd: string,
+  copyOf: CopyOf,
+): Readonly<Record<string, string>> {
+  const ofSqlite = (path: string): string | undefined => (isSqlite(path) ? copyWithin(path, copyOf) : undefined);
+  const moved = Object.entries(env).flatMap(([name, value = '']) => {
+    const path = pathOf(name, value, cwd);
+    // PWD and the like are the shell's.
+    const copy = path === null || isSqlite(path) || /^(?:OLD)?PWD$/.test(name) ? undefined : copyWithin(path, copyOf);
+    const changed =
+      copy === undefined ? withMovedPaths(value, cwd, ofSqlite) : valueFor(copy, value, resolveLinks(cwd));
+    return changed === value ? [] : [[name, changed] as const];
+  });
+  return Object.fromEntries(moved);
+}
+
+/** Returns the path in the copy of this file or folder, or of a folder above it. */
+export function copyWithin(path: string, copyOf: CopyOf): string | undefined {
+  const real = resolveLinks(path);
+  for (let original = real; original !== dirname(original); original = dirname(original)) {
+    const copy = copyOf(original);
+    if (copy !== undefined) return join(copy, relative(original, real));
+  }
+  return undefined;
 }
 
 /** Returns where the copy of `original` is below `folder`. It keeps its name, and the files of one folder stay together. */
@@ -45,7 +73,7 @@ export async function copyData(kind: DataKind, from: string, to: string): Promis
   try {
     await mkdir(dirname(to), { recursive: true, mode: 0o700 });
     if (kind === 'folder') await copyFolder(from, draft, [dirname(dirname(to))]);
-    else if (!(await copySqlite(from, draft))) return err(`it was written without a pause for ${busyMaxMs / 1000} s`);
+    else await copySqlite(from, draft, 'it');
     for (const part of kind === 'folder' ? [''] : sqliteParts) await unlessGone(rename(draft + part, to + part));
     return ok(undefined);
   } catch (error) {
@@ -53,8 +81,8 @@ export async function copyData(kind: DataKind, from: string, to: string): Promis
   }
 }
 
-/** Repeats until no part has changed meanwhile, so that the copy is what a crash would have left. Takes no lock. */
-async function copySqlite(from: string, to: string): Promise<boolean> {
+/** Repeats until no part has changed meanwhile, so that the copy is what a crash would have left. Takes no lock. `subject` names it in the error. */
+async function copySqlite(from: string, to: string, subject: string): Promise<void> {
   const stamp = (): string =>
     sqliteParts
       .map((part) => statSync(from + part, { bigint: true, throwIfNoEntry: false }))
@@ -69,9 +97,9 @@ async function copySqlite(from: string, to: string): Promise<boolean> {
       await rm(to + part, { force: true });
       await unlessGone(copyFile(from + part, to + part, constants.COPYFILE_FICLONE));
     }
-    if (stamp() === before) return true;
+    if (stamp() === before) return;
   } while (performance.now() < endMs);
-  return false;
+  throw new Error(`${subject} was written without a pause for ${busyMaxMs / 1000} s`);
 }
 
 /** Follows links, through which the test would reach the originals. `skipped` are real paths that would make the copy endless. */
@@ -79,7 +107,11 @@ async function copyFolder(from: string, to: string, skipped: readonly string[]):
   await mkdir(to, { recursive: true });
   const real = await unlessGone(realpath(from));
   if (real === null || skipped.includes(real) || isWithin(skipped[0] ?? real, real)) return;
-  for (const name of (await unlessGone(readdir(real))) ?? []) {
+  const names = (await unlessGone(readdir(real))) ?? [];
+  const databases = names.filter((name) => databaseName.test(name) && isSqlite(join(real, name)));
+  for (const name of databases) await copySqlite(join(real, name), join(to, name), name);
+  const copied = new Set(databases.flatMap((name) => [...sqliteParts, '-shm'].map((part) => name + part)));
+  for (const name of names.filter((one) => !copied.has(one))) {
     const source = join(real, name);
     const stats = await unlessGone(stat(source));
     if (stats?.isDirectory()) await copyFolder(source, join(to, name), [...skipped, real]);

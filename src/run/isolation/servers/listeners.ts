@@ -20,6 +20,8 @@ export interface StoreProcess {
 
 /** The kernel stamps files with a coarse clock. */
 const fileClockMs = 20;
+/** A test runner has about one worker for each core. */
+const recentOwnersMax = 16;
 
 export class Listeners {
   /** Returns the parts of the test's processes, which need not be descendants of this one. */
@@ -28,6 +30,8 @@ export class Listeners {
   readonly oldPorts: ReadonlySet<number>;
   readonly #beganMs: number;
   readonly #callerPid: number | undefined;
+  /** The last processes of the test that had a called port. Their start tells them from later ones with the same pid. */
+  #recentOwners: readonly { readonly pid: number; readonly startedAt: string | undefined }[] = [];
 
   private constructor(oldPorts: ReadonlySet<number>, beganMs: number, callerPid: number | undefined) {
     this.oldPorts = oldPorts;
@@ -48,6 +52,7 @@ export class Listeners {
     const isThere = (listener: Address): boolean =>
       listener.port === port &&
       (listener.host === '*' || listener.host === host || (host === 'localhost' && isLocalhost(listener.host)));
+    if (await this.#hasRecentOwner(isThere)) return 'own';
     let table = await system.listeners();
     if (table?.all.some(isThere) !== true) {
       if (!(await answers(host, port))) return 'absent';
@@ -55,7 +60,12 @@ export class Listeners {
     }
     const { own, related } = await this.#family();
     const holds = (pid: number): boolean => table?.of(pid).some(isThere) === true;
-    if (own.some(holds)) return 'own';
+    const owner = own.find(holds);
+    if (owner !== undefined) {
+      const recent = this.#recentOwners.filter(({ pid }) => pid !== owner).slice(0, recentOwnersMax - 1);
+      this.#recentOwners = [{ pid: owner, startedAt: system.status(owner)?.startedAt }, ...recent];
+      return 'own';
+    }
     const ofStart = await Promise.all((await askDevelopment(null)).map(askPorts));
     if (ofStart.flat().some(({ ports }) => ports.includes(port))) return 'start';
     if (related.some(holds)) return 'related';
@@ -94,6 +104,14 @@ export class Listeners {
       (one) => one.localPort === localPort && (remotePort ?? one.remotePort) === one.remotePort,
     );
     return found.find(({ pid }) => isThisUser(pid))?.pid ?? null;
+  }
+
+  /** Spares a suite that opens a port for each request, as supertest and httptest do, a scan of all processes for each. */
+  async #hasRecentOwner(isThere: (listener: Address) => boolean): Promise<boolean> {
+    const recent = this.#recentOwners;
+    const table = recent.length === 0 ? null : await system.listeners(recent.map(({ pid }) => pid));
+    const owner = recent.find(({ pid }) => table?.of(pid).some(isThere));
+    return owner?.startedAt !== undefined && system.status(owner.pid)?.startedAt === owner.startedAt;
   }
 
   async #family(): Promise<{

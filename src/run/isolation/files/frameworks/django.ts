@@ -1,5 +1,4 @@
-/** What clusterctl knows of Django. hooks/sitecustomize.py moves its SQLite databases and uploads. Pure. */
-import { delimiter } from 'node:path';
+/** What clusterctl knows of Django. hooks/clusterctl_django.py moves its SQLite databases and uploads. Pure. */
 import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
 import {
   type ConfiguredServers,
@@ -12,7 +11,7 @@ import type { Framework } from './framework.ts';
 export const django: Framework = {
   marker: 'manage.py',
   commands: /\b(?:manage\.py|django(?:-admin)?|[aw]sgi)\b/,
-  loaders: (hooks) => [{ variable: 'PYTHONPATH', item: hooks, separator: delimiter }],
+  hook: 'clusterctl_django.py',
   variables: () => ({}),
 };
 

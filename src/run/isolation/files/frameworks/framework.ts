@@ -5,14 +5,8 @@ export interface Framework {
   readonly marker: string;
   /** Matches a command that runs the framework, in whatever folder. */
   readonly commands: RegExp;
-  /** Returns what must lead each list variable, so that the interpreter loads the framework's file in the folder `hooks`. */
-  loaders(hooks: string): readonly Loader[];
+  /** The file of the folder `hooks` that the interpreter loads. */
+  readonly hook: string;
   /** Returns the framework's own variables for one process. `prefix` begins a path that no other process has. */
   variables(prefix: string): Readonly<Record<string, string>>;
-}
-
-export interface Loader {
-  readonly variable: string;
-  readonly item: string;
-  readonly separator: string;
 }

@@ -1,15 +1,10 @@
 /** What clusterctl knows of Rails. hooks/clusterctl_rails.rb moves its SQLite databases and uploads, and rails-config.ts reads its file. Pure. */
-import { delimiter } from 'node:path';
 import type { Framework } from './framework.ts';
 
 export const rails: Framework = {
   marker: 'bin/rails',
   commands: /\b(?:rails|puma|sidekiq)\b/,
-  // RUBYOPT cannot hold a path with a blank.
-  loaders: (hooks) => [
-    { variable: 'RUBYOPT', item: '-rclusterctl_rails', separator: ' ' },
-    { variable: 'RUBYLIB', item: hooks, separator: delimiter },
-  ],
+  hook: 'clusterctl_rails.rb',
   // A running Spring would fork the application outside the test.
   variables: (prefix) => ({ PIDFILE: `${prefix}.pid`, DISABLE_SPRING: '1' }),
 };

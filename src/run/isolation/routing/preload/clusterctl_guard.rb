@@ -1,6 +1,7 @@
 # Asks the test where each connection to this machine goes. RUBYOPT loads it where there is no tap: see preloads.ts.
 module ClusterctlGuard
-  GUARD, CALLER = ENV.values_at('CLUSTERCTL_GUARD', 'CLUSTERCTL_GUARD_CALLER')
+  GUARD = File.join(__dir__, 'preload.sock')
+  CALLER = ENV['CLUSTERCTL_GUARD_CALLER']
 
   # Returns the port or the path of a stand-in, or nil for a direct connection.
   def self.ask(*target)
@@ -21,41 +22,36 @@ module ClusterctlGuard
     path
   end
 
-  module Connect
-    %i[connect connect_nonblock].each do |name|
-      define_method(name) do |address, **options|
-        super(clusterctl_address(address.is_a?(Addrinfo) ? address : Addrinfo.new(address)) || address, **options)
-      end
-    end
+  # Returns the address that the socket is to use instead, or nil.
+  def self.address_for(socket, address)
+    return unless socket.getsockopt(:SOCKET, :TYPE).int == Socket::SOCK_STREAM
 
-    private
+    to = address.is_a?(Addrinfo) ? address : Addrinfo.new(address)
+    return Socket.sockaddr_un(path_for(to.unix_path)) if to.unix?
 
-    def clusterctl_address(to)
-      return unless getsockopt(:SOCKET, :TYPE).int == Socket::SOCK_STREAM
-      return Socket.sockaddr_un(ClusterctlGuard.path_for(to.unix_path)) if to.unix?
-
-      port = to.ip? && ClusterctlGuard.ask(*to.ip_unpack)
-      Socket.sockaddr_in(port.to_i, to.ipv6? ? '::ffff:127.0.0.1' : '127.0.0.1') if port
-    end
+    port = to.ip? && ask(*to.ip_unpack)
+    Socket.sockaddr_in(port.to_i, to.ipv6? ? '::ffff:127.0.0.1' : '127.0.0.1') if port
   end
 
-  module Tcp
-    def initialize(host, port, *rest, **options)
-      moved = port.to_s.match?(/\A\d+\z/) && ClusterctlGuard.ask(host.to_s.empty? ? 'localhost' : host, port)
-      moved ? super('127.0.0.1', moved.to_i, *rest, **options) : super
+  # Replaces a method by one whose positional arguments the block may change. A gem that wraps the method later may use an alias, as
+  # resolv-replace does, or prepend a module. If this prepended one, it and the alias would call each other without end.
+  def self.wrap(owner, name, &change)
+    original = owner.instance_method(name)
+    owner.send(:alias_method, name, name) # avoids the warning about a redefined method
+    owner.send(:define_method, name) do |*arguments, **options|
+      changed = change.call(self, *arguments)
+      # Ruby 2.6, which macOS has, would pass empty options as an argument.
+      options.empty? ? original.bind(self).call(*changed) : original.bind(self).call(*changed, **options)
     end
   end
 
-  module Unix
-    def initialize(path)
-      super(ClusterctlGuard.path_for(path))
-    end
+  require 'socket'
+  %i[connect connect_nonblock].each do |name|
+    wrap(Socket, name) { |socket, address, *rest| [address_for(socket, address) || address, *rest] }
   end
-
-  if GUARD
-    require 'socket'
-    Socket.prepend(Connect)
-    TCPSocket.prepend(Tcp)
-    UNIXSocket.prepend(Unix)
+  wrap(TCPSocket, :initialize) do |_, host, port, *rest|
+    moved = port.to_s.match?(/\A\d+\z/) && ask(host.to_s.empty? ? 'localhost' : host, port)
+    moved ? ['127.0.0.1', moved.to_i, *rest] : [host, port, *rest]
   end
+  wrap(UNIXSocket, :initialize) { |_, path| [path_for(path)] }
 end

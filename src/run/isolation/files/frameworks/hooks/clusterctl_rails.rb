@@ -8,7 +8,7 @@ module ClusterctlRails
     path = File.expand_path(path.to_s, root || Dir.pwd)
     @copies[path] ||= begin
       require "socket"
-      response = UNIXSocket.open(ENV.fetch("CLUSTERCTL_GUARD_COPIES")) do |socket|
+      response = UNIXSocket.open(File.join(__dir__, "preload.sock")) do |socket|
         socket.write("#{kind}\t#{path}\n")
         socket.gets.to_s.chomp.force_encoding(path.encoding)
       end
@@ -40,5 +40,5 @@ module ClusterctlRails
     point.self.prepend(patch) if patch
     point.disable if pending.empty?
   end
-  trace.enable if ENV["CLUSTERCTL_GUARD_COPIES"]
+  trace.enable
 end

@@ -1,29 +1,31 @@
-"""Gives Django the test's copies of its SQLite databases and uploads. PYTHONPATH leads here: see private-files.ts.
+"""Gives Django the test's copies of its SQLite databases and uploads. See private-files.ts.
 
 It changes the settings when Django has read them, so it does not matter which module has them, or how that is chosen.
 """
 
-import importlib.machinery
-import importlib.util
 import os
 import sys
 
-_copies = os.environ.get("CLUSTERCTL_GUARD_COPIES")
+_copies = os.path.join(os.path.dirname(__file__), "preload.sock")
 
 
-def _copy_of(kind, original):
+def _ask(kind, subject):
     # Neither the guard nor gevent patches this module.
     import _socket
 
-    path = os.path.abspath(original)
     channel = _socket.socket(_socket.AF_UNIX)
     try:
         channel.settimeout(None)
         channel.connect(_copies)
-        channel.sendall(os.fsencode(kind + "\t" + path + "\n"))
-        copy = os.fsdecode(b"".join(iter(lambda: channel.recv(4096), b""))).rstrip("\n")
+        channel.sendall(os.fsencode(kind + "\t" + subject + "\n"))
+        return os.fsdecode(b"".join(iter(lambda: channel.recv(4096), b""))).rstrip("\n")
     finally:
         channel.close()
+
+
+def _copy_of(kind, original):
+    path = os.path.abspath(original)
+    copy = _ask(kind, path)
     if not copy:
         raise RuntimeError("clusterctl has no copy of " + path + " for this test")
     if isinstance(original, str):
@@ -61,6 +63,7 @@ def _patch(conf):
     def __init__(self, *args, **kwargs):
         read(self, *args, **kwargs)
         _move_data(self)
+        _ask("django", str(os.getpid()))
 
     conf.Settings.__init__ = __init__
 
@@ -86,14 +89,4 @@ class _Finder:
         return spec
 
 
-def _load_hidden():
-    """This file hides the guard's, and the installation's own."""
-    later = sys.path[sys.path.index(os.path.dirname(__file__)) + 1 :]
-    spec = importlib.machinery.PathFinder.find_spec("sitecustomize", later)
-    if spec is not None:
-        spec.loader.exec_module(importlib.util.module_from_spec(spec))
-
-
-if _copies:
-    sys.meta_path.insert(0, _Finder())
-_load_hidden()
+sys.meta_path.insert(0, _Finder())

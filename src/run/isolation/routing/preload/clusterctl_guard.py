@@ -1,11 +1,11 @@
-"""Asks the test where each connection to this machine goes. PYTHONPATH leads here where there is no tap: see preloads.ts."""
+"""Asks the test where each connection to this machine goes. It is loaded where there is no tap: see preloads.ts."""
 
 import errno
 import os
 import socket
-import sys
 
-_guard, _caller = os.environ.get("CLUSTERCTL_GUARD"), os.environ.get("CLUSTERCTL_GUARD_CALLER")
+_guard = os.path.join(os.path.dirname(__file__), "preload.sock")
+_caller = os.environ.get("CLUSTERCTL_GUARD_CALLER", "")
 _socket = socket.socket
 _connect, _connect_ex = _socket.connect, _socket.connect_ex
 
@@ -49,18 +49,4 @@ def connect_ex(self, address):
     return errno.ECONNREFUSED if moved is None else _connect_ex(self, moved)
 
 
-def _load_hidden():
-    """This file hides the installation's own, which Homebrew and Debian have."""
-    import importlib.machinery
-    import importlib.util
-
-    later = sys.path[sys.path.index(os.path.dirname(__file__)) + 1 :]
-    spec = importlib.machinery.PathFinder.find_spec("sitecustomize", later)
-    if spec is not None:
-        spec.loader.exec_module(importlib.util.module_from_spec(spec))
-
-
-# A test within a test loads its own copy too.
-if _guard and "connect" not in vars(_socket):
-    _socket.connect, _socket.connect_ex = connect, connect_ex
-_load_hidden()
+_socket.connect, _socket.connect_ex = connect, connect_ex
