@@ -234,8 +234,7 @@ for (const folder of ['src/faults/proxy/tap', 'src/faults/disk', 'src/run/isolat
   const sources = (await readdir(folder)).filter((file) => /\.[ch]$/.test(file));
   for (const source of sources) await copyFile(join(folder, source), join(dist, source));
 }
-for (const folder of ['programs/preload', 'isolation/routing/preload', 'isolation/files/frameworks/hooks'])
-  await cp(join(root, 'src/run', folder), join(dist, 'preload'), { recursive: true });
+await cp(join(root, 'src/run/programs/preload'), join(dist, 'preload'), { recursive: true });
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 await writeLaunchers(dist, programs);
 // Each program writes down what V8 compiles while the program does its usual work. For member and host, the usual work is a cluster of three, from its start to

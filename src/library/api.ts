@@ -56,6 +56,11 @@ export interface ClusterOptions {
   /** Variables for all processes, in addition to those of this process. */
   readonly env?: Readonly<Record<string, string>>;
   /**
+   * States that the test takes the addresses of databases from `cluster.env`. Without it, the start rejects if a variable of this process
+   * names a database that the cluster replaces, because the test would then use your development database.
+   */
+  readonly usesClusterEnv?: boolean;
+  /**
    * Keeps the data in this folder, where the next cluster continues with them. Without it, the data are deleted with
    * the cluster.
    */

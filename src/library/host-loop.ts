@@ -1,6 +1,7 @@
 /** Runs clusters for another program (`host-process.ts`), one after the other, and ends with that program. */
 
 import { resolve } from 'node:path';
+import { listed } from '../base/english.ts';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { forgetNamedPipes } from '../base/files/piped-files.ts';
 import type { StartInProcess } from '../base/in-process.ts';
@@ -199,9 +200,14 @@ function isRealEtcd({ command, adminSocket }: ProcessSpec): boolean {
 /** Starts the run, and resolves when everything is ready. */
 async function becomeReady(
   run: Run,
-  { snapshot, readyWithinMs }: ClusterRequest,
+  { snapshot, readyWithinMs, callerEnv }: ClusterRequest,
   stateDir: string,
 ): Promise<Result<Omit<HostReady, 'qualifiers'>, ClusterErrorCode>> {
+  const replaced = run.replacedVariablesIn(callerEnv);
+  if (replaced.length > 0) {
+    report(splitTestText(replaced));
+    return err('not-ready');
+  }
   const specs = run.supervisor.processes.map(({ spec }) => spec);
   const restored = snapshot === null ? ok(undefined) : await restoreMembers(specs, snapshot);
   if (!restored.ok && restored.error.type === 'data') {
@@ -220,6 +226,16 @@ async function becomeReady(
   if (!ready.ok) report(`${ready.error.reason}\n${ready.error.words}`);
   else if (run.hasControl && run.refusal === null) return ok(await readyMessage(run, stateDir));
   return err('not-ready');
+}
+
+/** It has no values, which may hold passwords. */
+function splitTestText(variables: readonly string[]): string {
+  const [first] = variables;
+  return [
+    `${listed(variables, 'and')} of this program ${variables.length === 1 ? 'names' : 'name'} development's data, whereas the cluster's processes get their own`,
+    `  So the test would check and clean your development database. Take the address from the cluster, as in cluster.env.${first},`,
+    '  and say so with the option usesClusterEnv: true. Or run the whole test under clusterctl test, without the option procfile.',
+  ].join('\n');
 }
 
 async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady, 'qualifiers'>> {

@@ -3,6 +3,7 @@
  * channel. If the channel closes, the host ends everything.
  */
 
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Qualifier } from '../base/qualifier.ts';
 import type { LoadTarget } from '../chaos/load/etcd/api.ts';
 import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
@@ -33,6 +34,8 @@ export interface ClusterRequest {
   readonly snapshot: string | null;
   /** How long it may take until everything is ready, in milliseconds. */
   readonly readyWithinMs: number;
+  /** The variables from which the program may take the addresses of its databases. */
+  readonly callerEnv: EnvironmentVariables;
 }
 
 /** What is to run. Null leaves it to the default. */

@@ -25,6 +25,7 @@ const knownOptions: Record<keyof ClusterOptions, true> = {
   fsync: true,
   snapshot: true,
   env: true,
+  usesClusterEnv: true,
   stateDir: true,
   readyWithin: true,
   failOnWarnings: true,
@@ -101,7 +102,8 @@ function startWith(options: ClusterOptions, callerPid: number): Promise<Supervis
   };
   const readyWithinMs = milliseconds(readyWithin, 'readyWithin');
   const host = hasProcesses ? 'host' : 'member-host';
-  return startSupervisor(host, { cluster, snapshot: snapshot ?? null, readyWithinMs }, env);
+  const callerEnv = isOn(options.usesClusterEnv ?? false, 'usesClusterEnv') ? {} : { ...process.env };
+  return startSupervisor(host, { cluster, snapshot: snapshot ?? null, readyWithinMs, callerEnv }, env);
 }
 
 /** Reads an option that is on by default. */

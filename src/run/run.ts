@@ -540,6 +540,14 @@ export class Run {
     };
   }
 
+  /** Returns the names of the variables in `env` that name a server or a file of which the test has its own. */
+  replacedVariablesIn(env: EnvironmentVariables): readonly string[] {
+    const { privateServers, privateFiles } = this.#resources;
+    return Object.keys({ ...privateServers.replacedIn(env), ...privateFiles.movedIn(env, process.cwd()) }).filter(
+      (name) => env[name] !== undefined,
+    );
+  }
+
   /** The real paths of development's files and folders of which the test has copies. */
   get copiedPaths(): readonly string[] {
     return this.#resources.privateFiles.originals;

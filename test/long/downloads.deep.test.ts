@@ -157,7 +157,7 @@ END
         echo 'web: ls $(echo "$PYTHONPATH" | tr : " ") > files' > Procfile
         echo 'processes: { web: { ready: finished } }' > clusterctl.yaml
         CLUSTERCTL_TAP=off clusterctl test -- cat files`);
-      for (const file of ['clusterctl-guard.cjs', 'clusterctl_guard.rb', 'clusterctl_rails.rb', 'sitecustomize.py'])
+      for (const file of ['clusterctl-guard.cjs', 'clusterctl_guard.rb', 'clusterctl_django.py', 'sitecustomize.py'])
         expect(printed).toContain(file);
     });
 

@@ -85,6 +85,7 @@ class Cluster:
         fsync: bool = True,
         snapshot: str | PathLike[str] | None = None,
         env: Mapping[str, str] | None = None,
+        uses_cluster_env: bool = False,
         state_dir: str | PathLike[str] | None = None,
         ready_within: float | str | timedelta | None = None,
         fail_on_warnings: bool = True,

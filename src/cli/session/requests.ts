@@ -75,6 +75,7 @@ const commands: { readonly [C in keyof Commands]: Required<Fields<Commands[C]>> 
     fsync: onOff,
     snapshot: text,
     env: optional(recordOf(anyText)),
+    usesClusterEnv: onOff,
     stateDir: text,
     readyWithin: time,
     failOnWarnings: onOff,

@@ -6,7 +6,7 @@ import type { Relay } from '../../faults/links/relay.ts';
 import { type Address, unrelayedCaller } from '../../supervisor/participant.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
-import { movedAddress, movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
+import { type Move, movedAddress, movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
 import { isOfThisMachine } from '../../supervisor/services/network.ts';
 import type { Service } from '../../supervisor/services/service.ts';
 import { namesByPid } from '../addresses/outside-calls.ts';
@@ -199,6 +199,18 @@ export class PrivateServers {
       ...this.#variablesWithFiles(env, this.#leadings[role]),
       ...(isPreloaded && this.#preloads?.variablesFor(env, unrelayedCaller)),
     };
+  }
+
+  /** Returns the variables of the library's caller that name a running server which the test replaces, with their new values. */
+  replacedIn(env: EnvironmentVariables): Readonly<Record<string, string>> {
+    const { moves, socketMoves } = this.#leadings.library;
+    const isClosed = ({ from }: Move): boolean => this.#replacements?.closed.some((one) => one.from === from) === true;
+    return movedVariables(
+      env,
+      moves.filter((move) => !isClosed(move)),
+      this.#plan?.services,
+      socketMoves,
+    );
   }
 
   /** Resolves to the process with the addresses of the stand-ins. `loadsEnvFiles`: it may read variables that it was not given. */

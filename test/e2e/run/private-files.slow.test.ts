@@ -1,5 +1,6 @@
 /** The folders that env files name, and the files that a test has Node, Ruby and Python load. */
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { machine } from './checkouts.ts';
 
@@ -22,6 +23,21 @@ it('gives the processes and the command a copy of the uploads, and refuses a lar
   await succeed('p', `node -e 'fs.truncateSync("uploads/2.jpg", 2e9)'`);
   expect(await attempt('p', 'clusterctl test -- true')).toMatch(/uploads \(UPLOAD_DIR\) is too large.*exit 1$/s);
   expect(await succeed('p', 'echo $(ls uploads)')).toBe('1.jpg 2.jpg');
+}, 120_000);
+
+it('does not let a test of the library use other data than its processes', async (context) => {
+  const { succeed, attempt } = machine(context, {
+    'p/Procfile': 'web: sleep 600',
+    'p/.env': 'DATABASE_URL=file:dev.db',
+    'p/test.mjs': `import { startCluster } from ${JSON.stringify(join(import.meta.dirname, '../../../dist/index.js'))};
+      process.loadEnvFile();
+      await using cluster = await startCluster({ procfile: 'Procfile', usesClusterEnv: process.argv.length > 2 });
+      console.log(cluster.env.DATABASE_URL);`,
+  });
+  await succeed('p', createDatabase);
+
+  expect(await attempt('p', 'node test.mjs')).toMatch(/DATABASE_URL of this program names.*usesClusterEnv.*exit 1$/s);
+  expect(await succeed('p', 'node test.mjs stated')).toMatch(/^file:.*\/copies\/.*\/dev\.db$/m);
 }, 120_000);
 
 it('breaks no program with its preloads, and needs no variable but NODE_OPTIONS for Node', async (context) => {

@@ -1,7 +1,7 @@
 /**
  * Gives a test copies of development's SQLite databases and uploads, in its state folder. Under `start`, it does nothing.
  *
- * A file or folder that a variable names is copied before the start. Rails and Django load a file of the folder `hooks`, which sends the line
+ * A file or folder that a variable names is copied before the start. Rails and Django load a file of the folder `preload`, which sends the line
  * `database<TAB>PATH` or `folder<TAB>PATH`. The response is a line with the path to use, which is empty if the test is refused. Django then
  * sends `django<TAB>PID`.
  */
@@ -18,8 +18,8 @@ import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
 import { readIfThere } from '../../../supervisor/small-files.ts';
 import { type RunOptions, stateDirOf } from '../../options.ts';
 import { type Loader, loaderVariables, PreloadFolder } from '../../programs/preloads.ts';
-import { processSettings } from '../../project/process-settings.ts';
 import type { RunPlan } from '../../project/plan.ts';
+import { processSettings } from '../../project/process-settings.ts';
 import type { Report } from '../../report.ts';
 import { ciRemedy, sharesAllData, sharesData } from '../policy/consent.ts';
 import { StandIns } from '../servers/stand-ins.ts';
@@ -98,7 +98,7 @@ export class PrivateFiles {
     const files = [...new Set(filesOf(own))].filter((path) => !shared.includes(path) && !hasOnlyTestData(path));
     if (hasCopiedServer || files.length > 0 || this.#frameworks.length > 0) await this.#copyFolders(all, plan);
     for (const path of files) await this.#copyNamed('database', path);
-    this.#defaults = Object.assign({}, ...own.toReversed().map(({ env, cwd }) => this.#movedIn(env, cwd)));
+    this.#defaults = Object.assign({}, ...own.toReversed().map(({ env, cwd }) => this.movedIn(env, cwd)));
 
     if (this.#frameworks.length === 0 || this.#hooks !== null) return;
     this.#ofDjango = djangoSqliteFiles(roots).filter((path) => this.#namedCopyOf(path) === undefined);
@@ -129,11 +129,11 @@ export class PrivateFiles {
     if (!this.#options.isIsolated || spec.endpoint !== null || sharesData(spec)) return spec;
     const { name, cwd, env, readyEnv } = spec;
     const added = (base: EnvironmentVariables): Variables => ({
-      ...this.#movedIn(base, cwd),
+      ...this.movedIn(base, cwd),
       ...this.#hookVariables(base, this.#frameworks, name),
     });
     const ofCheck = Object.entries(added({ ...env, ...readyEnv })).filter(([key]) => readyEnv && key in readyEnv);
-    const command = withAssignments(this.#withEmptyFolder(spec), this.#movedIn(pathAssignmentsIn(spec.command), cwd));
+    const command = withAssignments(this.#withEmptyFolder(spec), this.movedIn(pathAssignmentsIn(spec.command), cwd));
     return {
       ...spec,
       command: this.#loadersOf(this.#frameworks).reduce(withLoader, command),
@@ -146,9 +146,14 @@ export class PrivateFiles {
   variablesFor(env: EnvironmentVariables): Variables {
     return {
       ...Object.fromEntries(Object.entries(this.#defaults).filter(([name]) => env[name] === undefined)),
-      ...this.#movedIn(env, process.cwd()),
+      ...this.movedIn(env, process.cwd()),
       ...this.#hookVariables(env, this.#ofCommands, '.command'),
     };
+  }
+
+  /** Returns the variables of `env` that name a copied file or folder, with the paths of the copies. */
+  movedIn(env: EnvironmentVariables, cwd: string): Variables {
+    return this.#named.size === 0 ? {} : copyVariables(env, cwd, (real) => this.#named.get(real));
   }
 
   /** Resolves when nothing is written to the state folder any more. */
@@ -211,10 +216,6 @@ export class PrivateFiles {
 
   #namedCopyOf(path: string): string | undefined {
     return copyWithin(path, (real) => this.#named.get(real));
-  }
-
-  #movedIn(env: EnvironmentVariables, cwd: string): Variables {
-    return this.#named.size === 0 ? {} : copyVariables(env, cwd, (real) => this.#named.get(real));
   }
 
   #loadersOf(frameworks: readonly Framework[]): readonly Loader[] {

@@ -34,7 +34,18 @@ it.each([
 it('leaves out the root, a database, a virtual environment, a cache, a file, and a folder outside the project', () => {
   const root = project('app/uploads/a', 'app/pg/PG_VERSION', 'app/env/pyvenv.cfg', 'app/node_modules/x/a', 'other/a');
   symlinkSync(join(root, 'other'), join(root, 'app/linked'));
-  const paths = ['uploads', 'linked', '.', '..', 'pg', 'env', 'node_modules', 'node_modules/x', 'uploads/a', '../other'];
+  const paths = [
+    'uploads',
+    'linked',
+    '.',
+    '..',
+    'pg',
+    'env',
+    'node_modules',
+    'node_modules/x',
+    'uploads/a',
+    '../other',
+  ];
   const copied = paths.filter((path) => isDataFolder(join(root, 'app', path), join(root, 'app')));
   expect(copied).toEqual(['uploads', 'linked']);
 });

@@ -1,4 +1,4 @@
-/** What clusterctl knows of Django. hooks/clusterctl_django.py moves its SQLite databases and uploads. Pure. */
+/** What clusterctl knows of Django. preload/clusterctl_django.py moves its SQLite databases and uploads. Pure. */
 import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
 import {
   type ConfiguredServers,

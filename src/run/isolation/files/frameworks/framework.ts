@@ -5,7 +5,7 @@ export interface Framework {
   readonly marker: string;
   /** Matches a command that runs the framework, in whatever folder. */
   readonly commands: RegExp;
-  /** The file of the folder `hooks` that the interpreter loads. */
+  /** The file of the folder `preload` that the interpreter loads. */
   readonly hook: string;
   /** Returns the framework's own variables for one process. `prefix` begins a path that no other process has. */
   variables(prefix: string): Readonly<Record<string, string>>;

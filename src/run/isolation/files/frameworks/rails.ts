@@ -1,4 +1,4 @@
-/** What clusterctl knows of Rails. hooks/clusterctl_rails.rb moves its SQLite databases and uploads, and rails-config.ts reads its file. Pure. */
+/** What clusterctl knows of Rails. preload/clusterctl_rails.rb moves its SQLite databases and uploads, and rails-config.ts reads its file. Pure. */
 import type { Framework } from './framework.ts';
 
 export const rails: Framework = {
