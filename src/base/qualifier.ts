@@ -395,6 +395,12 @@ const table = {
     meaning: 'a test has failed before its first fault, and its private Redis has started without keys',
     remedy: 'write the keys with a task, `setup`, or `--prepare` of a search',
   },
+  'closed-call': {
+    level: 'hint',
+    meaning:
+      'a program of the test has called [a server outside it](private-servers.md#the-rule), and has found a closed port, so a suite may have skipped tests',
+    remedy: 'start the server within the test, or give the consent that the message prints',
+  },
   'closed-port': {
     level: 'hint',
     meaning: 'a test has failed before its first fault, and a store that its variables name was down',
@@ -403,7 +409,7 @@ const table = {
   sandbox: {
     level: 'hint',
     meaning:
-      'a test without the tap has failed before its first fault, and [a sandbox](private-servers.md#without-the-tap) has denied it the outside stores',
+      'a test without the tap has failed before its first fault, and [a sandbox](private-servers.md#without-the-tap) has denied it an outside server',
     remedy: 'let each client take its address from a variable; `sudo` and a browser may need `CLUSTERCTL_SANDBOX`',
   },
   caveat: {

@@ -59,9 +59,9 @@ export function runShell(command: string, options: ShellOptions): Shell {
  * Starts a shell that runs `command` when its input ends without a line. So it runs even if this process is killed, unless a line has
  * called it off. `name` shows in the list of processes.
  */
-export function standBy(command: string, name: string, { cwd, env }: ShellPlace): Shell {
+export function standBy(command: string, name: string, place: ShellPlace): Shell {
   const script = 'read -r _ || exec /bin/sh -c "$1"';
-  const shell = runShell(script, { cwd, env, args: [name, command], stdio: ['pipe', 'ignore', 'ignore'] });
+  const shell = runShell(script, { ...place, args: [name, command], stdio: ['pipe', 'ignore', 'ignore'] });
   shell.child.unref();
   return shell;
 }

@@ -21,6 +21,8 @@ export interface ForegroundCommand {
    * code that shells report.
    */
   readonly ended: Promise<number>;
+  /** Its words, with blanks between them. */
+  readonly line: string;
   /** Undefined if it could not be started. */
   readonly pid: number | undefined;
   /** The first SIGTERM stops the program behind any wrappers, such as npm, and then the wrappers, after `waitMs` at most. */
@@ -73,7 +75,7 @@ export function runInForeground(
     if (signal === 'SIGTERM') stop = stopTree(pid, waitMs);
     else trySignal(pid, signal);
   };
-  return { ended, pid, kill };
+  return { ended, line: [program, ...args].join(' '), pid, kill };
 }
 
 /** Never sends SIGKILL. */

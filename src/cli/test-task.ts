@@ -97,7 +97,7 @@ export class TestTask implements RunTask {
     if (mayRun) await run.lookForHarm();
     if (mayRun && !this.#isAbandoned) await judgeTest();
     const hasFailed = code !== exitCode.ok || this.#warnings.preventPass;
-    if (code !== exitCode.ok && this.#interruptedBy === null) run.explainFailure();
+    if (code !== exitCode.ok && this.#interruptedBy === null) run.explainFailure(mayRun ? this.#command?.line : '');
     if (this.#needsSummary(run, mayRun ? hasFailed : !ready.ok)) await this.#summarize(run);
     this.#recorder?.close();
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.

@@ -222,7 +222,7 @@ async function becomeReady(
   await run.start();
   const ready = await untilReady(run, readyWithinMs);
   await run.lookForHarm();
-  if (!ready.ok) run.explainFailure(false);
+  if (!ready.ok) run.explainFailure();
   if (!ready.ok) report(`${ready.error.reason}\n${ready.error.words}`);
   else if (run.hasControl && run.refusal === null) return ok(await readyMessage(run, stateDir));
   return err('not-ready');

@@ -9,6 +9,7 @@ import { ClusterFabric } from '../faults/links/cluster-fabric.ts';
 import { usesRelay } from '../faults/planning/dry-run.ts';
 import { ProxyThread } from '../faults/proxy/thread.ts';
 import { type AdminFolder, openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
+import { remoteParticipant } from '../supervisor/participant.ts';
 import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
 import { ServiceMonitor } from '../supervisor/services/monitor.ts';
@@ -39,7 +40,6 @@ export interface OpenResources extends RunResources {
 const closeTimeoutMs = 1_000;
 
 export async function openResources(plan: RunPlan, report: Report): Promise<Result<OpenResources, string>> {
-  const privateServers = new PrivateServers(report);
   const { options, planned } = plan;
   const needsEtcd = planned.specs.some((spec) => programOf(spec.command) === 'etcd');
   const opened = Etcds.open(plan, needsEtcd || options.etcd !== null);
@@ -51,7 +51,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     return remote;
   }
   const proxy = new ProxyThread(join(programsFolder, 'link-proxy.js'), report);
-  const [links] = await Promise.all([relayOf(plan, etcds, proxy, report), privateServers.begin(plan)]);
+  const links = await relayOf(plan, etcds, proxy, report);
   if (!links.ok) {
     etcds.close();
     await remote.value?.close();
@@ -59,13 +59,9 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     return links;
   }
   const { relay = null, tap = null } = links.value ?? {};
-  const coverage = {
-    processes: tap !== null,
-    commands: tap?.commandLauncher != null,
-    sockets: tap?.redirectsSockets === true,
-  };
-  privateServers.setLinks(coverage, relay);
-  proxy.judgeCall = (caller, target) => privateServers.router.judgeCall(caller, target);
+  const members = remote.value?.members.map(({ spec }) => remoteParticipant(spec)) ?? [];
+  const privateServers = await PrivateServers.open(plan, { tap, relay, remote: members }, report);
+  proxy.judgeCall = privateServers.judgeCall;
   // In a run for a program, a member may be changed to the bundled etcd later.
   const admin = etcds.haveBundled || options.isIsolated ? adminFolder(report) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, proxy);

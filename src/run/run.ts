@@ -51,12 +51,12 @@ import { FolderWatch } from './folder-watch/folder-watch.ts';
 import type { HarmGuard } from './harm-guard.ts';
 import { sharesAllData } from './isolation/policy/consent.ts';
 import { CallWatch } from './isolation/routing/call-watch.ts';
-import type { Leading } from './isolation/routing/leading.ts';
+import type { Redirects } from './isolation/routing/redirects.ts';
 import { callerEnv, commandEnv } from './isolation/routing/test-env.ts';
 import { openHistory } from './logs/history.ts';
 import { RunLogs } from './logs/run-logs.ts';
 import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
-import { commandLauncherOf, type Prepared, publishServices } from './processes/process-specs.ts';
+import { type Prepared, publishServices } from './processes/process-specs.ts';
 import type { RunPlan } from './project/plan.ts';
 import { settingsEnv } from './project/process-settings.ts';
 import type { Reader } from './project/read-config.ts';
@@ -202,7 +202,7 @@ export class Run {
     this.calls = new CallWatch(resources.sharing.copies, {
       processes: () => this.supervisor.processes,
       services: () => resources.services.declared,
-      router: resources.privateServers.router,
+      router: resources.privateServers,
       calls: async () => [...(await this.#tappedCalls()), ...(await openCalls(this.supervisor.processes))],
     });
     if (resources.tap?.folder) this.supervisor.ownFolders([resources.tap.folder]);
@@ -215,7 +215,7 @@ export class Run {
       ownFolder: (folder) => this.supervisor.ownFolders([folder]),
     });
     resources.privateFiles.attach((folder) => this.supervisor.ownFolders([folder]));
-    if (resources.privateServers.router.needsWatch)
+    if (resources.privateServers.needsWatch)
       this.listen((name, block) => resources.privateServers.readOutput(name, block), this.ending);
     resources.services.onChanged = () => this.#servicesChanged();
     this.supervisor.servicesChanged(resources.services.facts);
@@ -319,8 +319,8 @@ export class Run {
   }
 
   /** The addresses of development that the test has replaced. */
-  get leading(): Pick<Leading, 'moves' | 'socketMoves'> {
-    return this.#resources.privateServers.leading;
+  get redirects(): Pick<Redirects, 'moves' | 'socketMoves'> {
+    return this.#resources.privateServers.redirects;
   }
 
   /** Whether a client of the test waits for its private server or for a copy of a database. */
@@ -330,21 +330,18 @@ export class Run {
 
   /** The launcher of a command beside the processes. Undefined unless the tap or the sandbox must keep it from an outside store. */
   get commandLauncher(): readonly string[] | undefined {
-    return commandLauncherOf(this.#resources) ?? this.#resources.privateServers.sandboxFor('command');
+    return this.testGuard.launcher ?? this.testGuard.sandbox;
   }
 
   /** The same for the command of `test`, whose pid is that of the sandbox, but not that of the tap's launcher. */
   get testGuard(): CommandGuard {
-    return {
-      launcher: commandLauncherOf(this.#resources),
-      sandbox: this.#resources.privateServers.sandboxFor('command'),
-    };
+    return this.#resources.privateServers.commandGuard;
   }
 
-  /** Call this when a test has failed. If no fault came before, says how its servers differ from those of development. */
-  explainFailure(hasRunCommands = true): void {
+  /** Call this when a test has failed. If no fault came before, says how its servers differ from those of development. `failure` is what is known of the failed commands. */
+  explainFailure(failure = ''): void {
     if (this.#hasHadFault || this.refusal !== null) return;
-    for (const hint of this.#resources.privateServers.failureHints(hasRunCommands)) this.reportOnce(hint);
+    for (const hint of this.#resources.privateServers.failureHints(failure)) this.reportOnce(hint);
   }
 
   /** Resolves to the connections to servers outside the run that the tap has seen. */

@@ -122,7 +122,8 @@ export async function perform(
     }
     if (performance.isAbandoned) return 'retry';
     const result = performance.result();
-    if (result.outcome !== 'passed') run.explainFailure();
+    if (result.outcome !== 'passed')
+      run.explainFailure(JSON.stringify(result.checks.filter(({ outcome }) => outcome !== 'passed')));
     return redactor.redact(result);
   } finally {
     await performance.close();

@@ -45,7 +45,7 @@ import { createIfMissing } from '../../supervisor/small-files.ts';
 import { unknownProcessText } from '../../supervisor/unknown-process.ts';
 import { needsProcess } from '../etcd/in-process.ts';
 import type { FolderWatch } from '../folder-watch/folder-watch.ts';
-import type { Leading } from '../isolation/routing/leading.ts';
+import type { Redirects } from '../isolation/routing/redirects.ts';
 import { holdingsOf } from '../isolation/servers/holdings.ts';
 import type { ControlOptions, RunOptions } from '../options.ts';
 import type { WatchedRun } from '../processes/ready.ts';
@@ -62,7 +62,7 @@ export interface ControlledRun extends WatchedRun {
   readonly folders: Pick<FolderWatch, 'move' | 'formerStateFolder' | 'currentPath' | 'warning'>;
   readonly options: RunOptions;
   readonly services: ServiceMonitor;
-  readonly leading: Pick<Leading, 'moves' | 'socketMoves'>;
+  readonly redirects: Pick<Redirects, 'moves' | 'socketMoves'>;
   undeclared(): Promise<readonly UndeclaredAddress[]>;
   readonly observer: Observer;
   readonly faults: FaultController;
@@ -316,7 +316,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
 async function currentEnvironment({
   options,
   folders,
-  leading: { moves, socketMoves },
+  redirects: { moves, socketMoves },
 }: ControlledRun): Promise<RunEnvironment> {
   const environment = await runEnvironment(options);
   const { cwd, procfile, config, envFiles, envFlags, stateDir } = environment;

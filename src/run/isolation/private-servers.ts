@@ -1,68 +1,80 @@
+/** Keeps the programs of a test from outside servers: it chooses their routing, and gives them its variables and launchers. */
+import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { isQualifier } from '../../base/notice.ts';
 import { endedText, type Qualifier, qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Relay } from '../../faults/links/relay.ts';
-import { type Address, unrelayedCaller } from '../../supervisor/participant.ts';
+import type { CallJudge } from '../../faults/proxy/tap/call-judge.ts';
+import { type Participant, unrelayedCaller } from '../../supervisor/participant.ts';
+import type { CommandGuard } from '../../supervisor/process/launcher.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import { isLocalhost } from '../../supervisor/services/connection-string.ts';
-import { type Move, movedAddress, movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
-import { isOfThisMachine } from '../../supervisor/services/network.ts';
+import { movedAddress, movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
 import type { Service } from '../../supervisor/services/service.ts';
+import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
 import { namesByPid } from '../addresses/outside-calls.ts';
 import { portVariablesOf } from '../addresses/variables.ts';
+import { stateDirOf } from '../options.ts';
 import type { RunPlan } from '../project/plan.ts';
 import { testsApplication } from '../project/tests-application.ts';
 import type { Report } from '../report.ts';
 import { addressedText } from './policy/address-rules.ts';
 import { sharesAllData } from './policy/consent.ts';
-import { CallRouter, type GuardedRun } from './routing/call-router.ts';
+import { CallRouter, type RouterContext } from './routing/call-router.ts';
 import type { DevelopmentCopies } from './routing/development-copies.ts';
-import { type Leading, ledVariables, noLeading } from './routing/leading.ts';
-import type { EntryMove } from './routing/moved-ports.ts';
-import { Preloads } from './routing/preloads.ts';
-import { Replacements, type TapCoverage } from './routing/replacements.ts';
-import type { SandboxRole } from './routing/sandbox/sandbox.ts';
+import { type EntryMove, entryAt } from './routing/moved-ports.ts';
+import { ledVariables, noRedirects, type Redirects, redirectsOf } from './routing/redirects.ts';
+import type { Routing } from './routing/routing.ts';
+import { Sandbox, sandboxChoiceProblem } from './routing/sandbox/sandbox.ts';
+import { Survey } from './routing/survey.ts';
+import { type Tap, tapRouting } from './routing/tap-routing.ts';
+import { VariableRouting } from './routing/variable-routing.ts';
+import { CallGuard } from './servers/call-guard.ts';
 import { type DumpHandover, dumpHandover } from './servers/dumps.ts';
 import { implicitService } from './servers/implicit-services.ts';
 import { Listeners } from './servers/listeners.ts';
 import { describeServer, namedServers, searchedEnvironments, variablesOf } from './servers/named-servers.ts';
 import { configuredHosts } from './servers/other-hosts.ts';
 import { noPrivateServer, otherHostsRefusal } from './servers/refusals.ts';
-import { StandIns } from './servers/stand-ins.ts';
+import { Replacements } from './servers/replacements.ts';
+import { TestSockets } from './servers/test-sockets.ts';
 
 /** Who runs a program beside the processes: the command of `test`, any other command, or the user of the library. */
 export type CommandRole = 'test' | 'step' | 'library';
 
-const noTap: TapCoverage = { processes: false, commands: false, sockets: false };
+export interface Links {
+  readonly tap: Tap | null;
+  /** Null unless the run has faults on links. */
+  readonly relay: Relay | null;
+  /** The members of a cluster that runs elsewhere. */
+  readonly remote: readonly Participant[];
+}
+
+export interface GuardedRun extends Omit<RouterContext, 'services' | 'report'> {
+  /** Has a folder removed even if this process is killed. */
+  ownFolder(folder: string): void;
+}
+
+interface Guarded {
+  readonly survey: Survey;
+  readonly router: CallRouter;
+  readonly ofProcesses: Routing;
+  readonly ofCommands: Routing;
+}
 
 export class PrivateServers {
-  /** The processes that do not have the port in their command. Set this before `provide`. */
-  entryMoves: readonly EntryMove[] = [];
-  readonly router: CallRouter;
   readonly #report: Report;
-  readonly #standIns = new StandIns();
+  readonly #testSockets = new TestSockets();
   readonly #reported = new Set<string>();
-  #plan: RunPlan | null = null;
+  #plan: RunPlan;
+  /** Attached later, because the run is created after the variables of its processes. */
   #run: GuardedRun | null = null;
-  #relay: Relay | null = null;
-  #tap = noTap;
-  /** Null unless the test is guarded. */
-  #replacements: Replacements | null = null;
-  #preloads: Preloads | null = null;
-  #leadings: Readonly<Record<CommandRole, Leading>> = { test: noLeading, step: noLeading, library: noLeading };
+  /** Null unless the calls need verdicts. */
+  #guarded: Guarded | null = null;
+  #redirects: Readonly<Record<CommandRole, Redirects>> = { test: noRedirects, step: noRedirects, library: noRedirects };
 
-  constructor(report: Report) {
-    this.#report = report;
-    this.router = new CallRouter({
-      standIns: this.#standIns,
-      replacements: () => this.#replacements,
-      run: () => this.#run,
-      isTapped: () => this.#tap.processes,
-      entryAt: (address) => this.#entryAt(address),
-      services: () => this.services(true),
-      report: (item) => this.#reportOnce(item),
-    });
+  private constructor(plan: RunPlan, report: Report) {
+    [this.#plan, this.#report] = [plan, report];
   }
 
   /** Whether the calls of this plan's processes need verdicts. */
@@ -70,120 +82,121 @@ export class PrivateServers {
     return testsApplication(plan) && !sharesAllData();
   }
 
-  /** Call this before `provide`, and before any process of the test can listen. */
-  async begin(plan: RunPlan): Promise<void> {
-    this.#plan = plan;
-    if (!PrivateServers.guards(plan)) return;
-    const listeners = await Listeners.survey(plan.options.callerPid);
-    listeners.partsOfTest = (table) => namesByPid(this.#run?.processes() ?? [], table).keys();
-    this.#replacements = new Replacements({
-      listeners,
-      standIns: this.#standIns,
-      report: (notice) => (isQualifier(notice) ? this.#reportOnce(notice) : this.#report(notice)),
-      plan: () => this.#plan ?? plan,
-      relay: () => this.#relay,
-      publishServices: async () => this.#run?.publishServices(),
-      judge: (substitute) => this.router.judgeConnection(substitute),
-    });
-  }
-
-  /** `relay` is null unless the run has faults on links. */
-  setLinks(tap: TapCoverage, relay: Relay | null): void {
-    [this.#tap, this.#relay] = [tap, relay];
+  /** Call this before any process of the test can listen. */
+  static async open(plan: RunPlan, links: Links, report: Report): Promise<PrivateServers> {
+    const servers = new PrivateServers(plan, report);
+    if (PrivateServers.guards(plan))
+      servers.#guarded = servers.#guard(await Listeners.survey(plan.options.callerPid), links);
+    return servers;
   }
 
   attach(run: GuardedRun): void {
     this.#run = run;
-    this.#standIns.onFolder(run.ownFolder);
+    this.#testSockets.onFolder(run.ownFolder);
   }
 
-  /** Whether the commands beside the processes need verdicts too, because there is an outside store. */
-  get guardsCommands(): boolean {
-    return this.#replacements !== null && (this.#replacements.hasStore || this.entryMoves.length > 0);
+  /** The tap asks here. */
+  readonly judgeCall: CallJudge = async (caller, target) =>
+    this.#guarded?.router.judgeTapped(caller, target) ?? { type: 'direct' };
+
+  /** Whether only their open connections and their output can show that processes have reached an outside server. */
+  get needsWatch(): boolean {
+    return this.#guarded?.ofProcesses.seesAllCalls === false;
   }
 
-  /** Returns the program that executes a command in the sandbox, or undefined if it needs none. */
-  sandboxFor(role: SandboxRole): readonly string[] | undefined {
-    return this.#replacements?.sandbox.wrapperFor(role);
+  /** Call this for each connection that a process has open. It ends the test if that has gone to an outside server. */
+  async judgeOpenCall(call: OutsideCall): Promise<void> {
+    if (this.needsWatch) await this.#guarded?.router.judgeOpenCall(call);
+  }
+
+  /** Call this with the output of a process. It ends the test if a client has not followed the variables. */
+  readOutput(name: string, output: Buffer): void {
+    for (const blocker of this.#guarded?.ofProcesses.readOutput(name, output) ?? []) this.#reportOnce(blocker);
+  }
+
+  /** What must start a command. Empty if the rule does not cover commands. */
+  get commandGuard(): CommandGuard {
+    return this.#ofCommands?.guardFor('command') ?? {};
   }
 
   /** Whether a private server of the test has the rows of development. */
   get copiesRows(): boolean {
-    return this.#replacements?.substitutes.all.some(({ kind }) => kind !== undefined && !kind.startsEmpty) === true;
+    return this.#guarded?.survey.replacements.all.some(({ kind }) => kind !== undefined && !kind.startsEmpty) === true;
   }
 
   /** Whether a client waits for a copy. */
   get isAwaited(): boolean {
-    return this.#replacements?.substitutes.isAwaited === true;
+    return this.#guarded?.survey.replacements.isAwaited === true;
   }
 
   /** What a command that reads the env files again must replace in them. */
-  get leading(): Pick<Leading, 'moves' | 'socketMoves'> {
-    return this.#leadings.step;
+  get redirects(): Pick<Redirects, 'moves' | 'socketMoves'> {
+    return this.#redirects.step;
   }
 
   /** Starts the private servers that the files name, unless they run. The error says that the reported blockers refuse the test. */
-  async provide(plan: RunPlan, onlyDumps = false): Promise<Result<void, string>> {
+  async provide(
+    plan: RunPlan,
+    entryMoves: readonly EntryMove[],
+    work: 'dumps' | 'servers' = 'servers',
+  ): Promise<Result<void, string>> {
     this.#plan = plan;
     if (!testsApplication(plan)) return ok(undefined);
-    const problem = this.#replacements?.sandbox.choiceProblem ?? null;
+    const problem = sandboxChoiceProblem();
     if (problem !== null) return err(problem);
-    this.router.forgetVerdicts();
-    const named = namedServers(plan).filter(({ address }) => address === null || this.#entryAt(address) === undefined);
+    const named = namedServers(plan).filter(
+      ({ address }) => address === null || entryAt(entryMoves, address) === undefined,
+    );
     const hosts = await configuredHosts(plan, named);
-    const replacements = this.#replacements;
-    const refused =
-      (await replacements?.provide(named, this.#tap, hosts.length > 0 ? 'nothing' : onlyDumps ? 'dumps' : 'servers')) ??
-      [];
-    const blockers = [
-      ...(hosts.length === 0 ? [] : [otherHostsRefusal(hosts, plan.config.testHosts ?? [])]),
-      ...(refused.length === 0 ? [] : [noPrivateServer(refused)]),
-    ];
+    const blockers = hosts.length === 0 ? [] : [otherHostsRefusal(hosts, plan.config.testHosts ?? [])];
+    if (this.#guarded !== null) {
+      const { survey, router, ofProcesses, ofCommands } = this.#guarded;
+      router.forgetVerdicts();
+      survey.entryMoves = entryMoves;
+      const refused = [...(await survey.take(plan, named)), ...(await ofProcesses.prepare('process'))];
+      if (ofCommands !== ofProcesses) refused.push(...((await this.#ofCommands?.prepare('command')) ?? []));
+      if (refused.length + blockers.length === 0)
+        refused.push(...(await survey.prepare(work, (notice) => this.#reportOnce(notice))));
+      if (refused.length > 0) blockers.push(noPrivateServer(refused));
+    }
     for (const blocker of blockers) this.#reportOnce(blocker);
     if (blockers.length > 0) return err(endedText(blockers));
-    if (replacements === null || onlyDumps) return ok(undefined);
+    if (this.#guarded === null || work === 'dumps') return ok(undefined);
 
-    const leadingOf = async (isTapped: boolean, isGuarded: boolean): Promise<Leading> =>
-      this.#withEntryMoves(
-        await replacements.leadingOf(unrelayedCaller, { isTapped, isGuarded, isProcess: false, tap: this.#tap }),
-      );
-    const isTapped = this.#tap.commands;
-    this.#leadings = {
-      test: await leadingOf(isTapped, false),
-      step: await leadingOf(isTapped, true),
-      library: plan.options.callerPid === undefined ? noLeading : await leadingOf(false, false),
+    const { survey, ofCommands } = this.#guarded;
+    const ofLibrary = async () => redirectsOf(survey, unrelayedCaller, { sources: ['named', 'default'] });
+    this.#redirects = {
+      test: this.#withEntryMoves(await ofCommands.redirectsFor(unrelayedCaller, 'command', false)),
+      step: this.#withEntryMoves(await ofCommands.redirectsFor(unrelayedCaller, 'command', true)),
+      library: plan.options.callerPid === undefined ? noRedirects : this.#withEntryMoves(await ofLibrary()),
     };
-    if (!this.#tap.processes || (!isTapped && this.guardsCommands))
-      this.#preloads ??= await Preloads.open(this.#standIns, (caller, target) =>
-        this.router.judgePreloaded(caller, target),
-      );
     return ok(undefined);
   }
 
   /** Returns the services as the test has them. `isListed` leaves out the private servers that no file declares and no client has used. */
   services(isListed: boolean): readonly Service[] {
-    const declared = this.#plan?.services ?? [];
-    const substitutes = this.#replacements?.substitutes;
+    const declared = this.#plan.services;
+    const survey = this.#guarded?.survey;
     const own = new Map(
-      (substitutes?.all ?? []).flatMap((substitute) => {
-        const name = substitutes?.serviceOf(substitute) ?? null;
-        return name === null ? [] : [[name, substitute] as const];
+      (survey?.replacements.all ?? []).flatMap((replacement) => {
+        const name = survey?.replacements.serviceOf(replacement) ?? null;
+        return name === null ? [] : [[name, replacement] as const];
       }),
     );
     const implicit = [...own].flatMap(([name, { isUsed }]) =>
       (isUsed || !isListed) && !declared.some((service) => service.name === name) ? implicitService(name, []) : [],
     );
-    const { moves } = this.#leadings.step;
+    const { moves } = this.#redirects.step;
     return [...declared, ...implicit].map((service) => {
-      const substitute = own.get(service.name);
+      const replacement = own.get(service.name);
       const closed = service.addresses.map((address) =>
-        movedAddress(address, [...this.entryMoves, ...(this.#replacements?.closed ?? [])]),
+        movedAddress(address, [...(survey?.entryMoves ?? []), ...(survey?.closed.moves ?? [])]),
       );
-      if (substitute === undefined && closed.every((address, at) => address === service.addresses[at])) return service;
+      if (replacement === undefined && closed.every((address, at) => address === service.addresses[at])) return service;
       const fileValues = { ...service.fileValues, ...movedVariables({}, moves, [service]) };
       return {
         ...service,
-        addresses: substitute === undefined ? closed : [substitute.address],
+        addresses: replacement === undefined ? closed : [replacement.address],
         sockets: [],
         fileValues,
         isPrivate: true,
@@ -193,70 +206,47 @@ export class PrivateServers {
 
   /** Returns the variables that must change in `env` for a command, which may also load the env files itself. */
   variablesFor(env: EnvironmentVariables, role: CommandRole): Readonly<Record<string, string>> {
+    const redirected = this.#variablesWithFiles(env, this.#redirects[role]);
     // The preloaded files end with the test, whereas the library's user may keep the variables.
-    const isPreloaded = role !== 'library' && this.guardsCommands && !this.#tap.commands;
-    return {
-      ...this.#variablesWithFiles(env, this.#leadings[role]),
-      ...(isPreloaded && this.#preloads?.variablesFor(env, unrelayedCaller)),
-    };
+    const routing = role === 'library' ? null : this.#ofCommands;
+    return { ...redirected, ...routing?.variablesFor(env, unrelayedCaller), ...(routing && this.#ownGradle(env)) };
   }
 
   /** Returns the variables of the library's caller that name a running server which the test replaces, with their new values. */
   replacedIn(env: EnvironmentVariables): Readonly<Record<string, string>> {
-    const { moves, socketMoves } = this.#leadings.library;
-    const isClosed = ({ from }: Move): boolean => this.#replacements?.closed.some((one) => one.from === from) === true;
-    return movedVariables(
-      env,
-      moves.filter((move) => !isClosed(move)),
-      this.#plan?.services,
-      socketMoves,
-    );
+    const { moves, socketMoves } = this.#redirects.library;
+    const closed = this.#guarded?.survey.closed.moves.map(({ from }) => from) ?? [];
+    const running = moves.filter(({ from }) => !closed.includes(from));
+    return movedVariables(env, running, this.#plan.services, socketMoves);
   }
 
-  /** Resolves to the process with the addresses of the stand-ins. `loadsEnvFiles`: it may read variables that it was not given. */
+  /** Resolves to the process with the addresses of the replacements. `loadsEnvFiles`: it may read variables that it was not given. */
   async lead(spec: ProcessSpec, loadsEnvFiles: boolean): Promise<ProcessSpec> {
-    if (this.#replacements === null || spec.endpoint !== null) return spec;
-    const { name, command, env, ready } = spec;
-    const isTapped = this.#tap.processes;
-    const ofServers = await this.#replacements.leadingOf(name, {
-      isTapped,
-      isGuarded: true,
-      isProcess: true,
-      tap: this.#tap,
-    });
-    const leading = this.#withEntryMoves(ofServers, env);
-    const led = loadsEnvFiles ? this.#variablesWithFiles(env, leading) : this.#variablesIn(env, leading);
-    const added = { ...led, ...(!isTapped && this.#preloads?.variablesFor(env, name)) };
+    if (this.#guarded === null) return spec;
+    const { launcher, sandbox: checkLauncher = launcher } = this.commandGuard;
+    if (spec.endpoint !== null) return { ...spec, ...(checkLauncher && { checkLauncher }) };
+    const { ofProcesses } = this.#guarded;
+    const { name, command, env, ready, stop } = spec;
+    const redirects = this.#withEntryMoves(await ofProcesses.redirectsFor(name, 'process', true), env);
+    const led = loadsEnvFiles ? this.#variablesWithFiles(env, redirects) : this.#variablesIn(env, redirects);
+    const added = { ...led, ...ofProcesses.variablesFor(env, name), ...this.#ownGradle(env) };
     // Faults do not hit a ready check.
     const ofCheck = {
       ...Object.fromEntries(Object.keys(added).map((key) => [key, env[key]])),
       ...this.variablesFor(env, 'step'),
     };
-    const [sandbox, checkLauncher] = [this.sandboxFor('process'), this.sandboxFor('command')];
+    const { sandbox } = ofProcesses.guardFor('process');
+    const { moves } = this.#redirects.step;
     return {
       ...spec,
       ...(sandbox && { sandbox }),
       ...(checkLauncher && { checkLauncher }),
-      command: movedCommand(command, leading.moves),
+      command: movedCommand(command, redirects.moves),
       env: { ...env, ...added },
-      ...(Object.keys(ofCheck).length > 0 && { readyEnv: { ...ofCheck, ...spec.readyEnv } }),
-      ...(ready.type === 'exec' && {
-        ready: { ...ready, command: movedCommand(ready.command, this.#leadings.step.moves) },
-      }),
+      readyEnv: { ...ofCheck, ...spec.readyEnv },
+      ...(ready.type === 'exec' && { ready: { ...ready, command: movedCommand(ready.command, moves) } }),
+      ...(stop !== undefined && { stop: movedCommand(stop, moves) }),
     };
-  }
-
-  /** Call this with the output of a process. It ends the test if a client has not followed the variables. */
-  readOutput(name: string, output: Buffer): void {
-    for (const blocker of this.#replacements?.sandbox.deniedCallsIn(name, output) ?? []) this.#reportOnce(blocker);
-    for (const { server, kind, address } of this.#replacements?.substitutes.all ?? [])
-      if (kind?.defaults?.signsOfMiss(address).some((sign) => output.includes(sign)))
-        this.#reportOnce(
-          qualifier(
-            'reaches-development',
-            `${name} has called ${describeServer(server)}, and not the test's private server, so its login has failed: ${kind.defaults.remedy}`,
-          ),
-        );
   }
 
   /**
@@ -264,7 +254,7 @@ export class PrivateServers {
    * would use a private server, and the test's own entry would be idle.
    */
   async refusalOfCopies(all: readonly ProcessSpec[], copies: DevelopmentCopies): Promise<string | null> {
-    const undeclared = (this.#replacements?.substitutes.all ?? []).filter(
+    const undeclared = (this.#guarded?.survey.replacements.all ?? []).filter(
       ({ server, kind }) => kind !== undefined && server.service === null && server.mentions.length > 0,
     );
     for (const spec of undeclared.length === 0 ? [] : all)
@@ -275,55 +265,107 @@ export class PrivateServers {
     return null;
   }
 
-  /** Returns what may explain a failure before the first fault. */
-  failureHints(hasRunCommands = false): readonly Qualifier[] {
-    const replacements = this.#replacements;
-    return replacements === null
-      ? []
-      : [...replacements.sandbox.failureHints(hasRunCommands), ...replacements.failureHints()];
+  /** Returns what may explain a failure before the first fault. `failure` is what is known of the failed commands. */
+  failureHints(failure = ''): readonly Qualifier[] {
+    if (this.#guarded === null) return [];
+    const { survey, ofProcesses } = this.#guarded;
+    const seesAllCalls = this.#ofCommands?.seesAllCalls === true && this.#plan.options.callerPid === undefined;
+    const empty = survey.replacements.all.filter(({ kind, isUsed }) => isUsed && kind?.startsEmpty === true);
+    return [
+      ...ofProcesses.failureHints(failure),
+      ...empty.map(({ server }) =>
+        qualifier(
+          'empty-server',
+          `the test's private server for ${describeServer(server)} starts empty: if the application needs keys, write them with --prepare of a search, setup of a scenario, or a task`,
+        ),
+      ),
+      ...survey.closed.failureHints(seesAllCalls),
+    ];
   }
 
   /** Resolves when the private servers and their data are gone. */
   async close(): Promise<void> {
-    this.#standIns.close();
-    await this.#replacements?.close();
+    this.#testSockets.close();
+    this.#guarded?.ofProcesses.close();
+    await Promise.all([this.#guarded?.survey.replacements.close(), this.#guarded?.survey.closed.close()]);
   }
 
-  #entryAt({ host, port }: Address): EntryMove | undefined {
-    return this.entryMoves.find(({ from }) => from.port === port && (isLocalhost(host) || isOfThisMachine(host)));
+  /** Null if the rule does not cover commands. */
+  get #ofCommands(): Routing | null {
+    return this.#guarded?.survey.coversCommands ? this.#guarded.ofCommands : null;
+  }
+
+  /** This is the only place that asks whether there is a tap. */
+  #guard(listeners: Listeners, { tap, relay, remote }: Links): Guarded {
+    const testSockets = this.#testSockets;
+    const processes = () => this.#run?.processes() ?? [];
+    const publishServices = async () => this.#run?.publishServices();
+    listeners.partsOfTest = (table) => namesByPid(processes(), table).keys();
+    const guard = new CallGuard(listeners, this.#plan);
+    const replacements = new Replacements({
+      guard,
+      listeners,
+      testSockets,
+      relay,
+      publishServices,
+      report: (notice) => this.#reportOnce(notice),
+      plan: () => this.#plan,
+      judge: (server, role, port) => router.judgeConnection(server, role, port),
+    });
+    const survey = new Survey(this.#plan, guard, listeners, replacements);
+    const router: CallRouter = new CallRouter(survey, {
+      processes,
+      publishServices,
+      participants: () => this.#run?.participants() ?? remote,
+      copyText: (caller, port) => this.#run?.copyText(caller, port) ?? null,
+      services: () => this.services(true),
+      report: (item) => this.#reportOnce(item),
+    });
+    const byVariables = new VariableRouting(survey, router, testSockets, new Sandbox(testSockets));
+    const ofProcesses = tap === null ? byVariables : tapRouting(tap, survey);
+    return { survey, router, ofProcesses, ofCommands: tap?.commandLauncher === null ? byVariables : ofProcesses };
+  }
+
+  /**
+   * Gives Gradle its own registry of daemons. In the developer's, it would unregister the daemon that it cannot reach, and the developer's
+   * next build would run in the daemon of the test.
+   */
+  #ownGradle({ GRADLE_OPTS = '' }: EnvironmentVariables): Readonly<Record<string, string>> {
+    const option = `"-Dorg.gradle.daemon.registry.base=${join(stateDirOf(this.#plan.options), 'gradle-daemons')}"`;
+    return { GRADLE_OPTS: GRADLE_OPTS.includes(option) ? GRADLE_OPTS : `${GRADLE_OPTS} ${option}`.trim() };
   }
 
   /** Without the tap, the variables in `env` have the ports at which the relay leads its process to the others. */
-  #withEntryMoves(leading: Leading, env: EnvironmentVariables = {}): Leading {
-    const moves = this.entryMoves.map(({ name, from, to }) => {
+  #withEntryMoves(redirects: Redirects, env: EnvironmentVariables = {}): Redirects {
+    const moves = (this.#guarded?.survey.entryMoves ?? []).map(({ name, from, to }) => {
       const [variable = ''] = portVariablesOf({ name, entry: name });
       return { from, to: { ...to, port: Number(env[variable] ?? to.port) } };
     });
-    return { ...leading, moves: [...moves, ...leading.moves] };
+    return { ...redirects, moves: [...moves, ...redirects.moves] };
   }
 
-  #variablesIn(env: EnvironmentVariables, leading: Leading): Readonly<Record<string, string>> {
+  #variablesIn(env: EnvironmentVariables, redirects: Redirects): Readonly<Record<string, string>> {
     // A running Spring would fork the application outside the test.
     return {
-      ...(this.guardsCommands && { DISABLE_SPRING: '1' }),
-      ...ledVariables(env, leading, this.#plan?.services ?? []),
+      ...(this.#ofCommands && { DISABLE_SPRING: '1' }),
+      ...ledVariables(env, redirects, this.#plan.services),
     };
   }
 
   /** Also adds the variables of the files that `env` lacks. */
-  #variablesWithFiles(env: EnvironmentVariables, leading: Leading): Readonly<Record<string, string>> {
-    if (this.#plan === null || this.#replacements === null) return {};
+  #variablesWithFiles(env: EnvironmentVariables, redirects: Redirects): Readonly<Record<string, string>> {
+    if (this.#guarded === null) return {};
     const { environment } = this.#plan;
     const ofFiles = searchedEnvironments(this.#plan).flatMap((own) =>
-      Object.entries(movedVariables({ ...environment, ...own }, leading.moves, [], leading.socketMoves)),
+      Object.entries(movedVariables({ ...environment, ...own }, redirects.moves, [], redirects.socketMoves)),
     );
     const lacking = ofFiles.filter(([name]) => env[name] === undefined).toReversed();
-    return { ...Object.fromEntries(lacking), ...this.#variablesIn(env, leading) };
+    return { ...Object.fromEntries(lacking), ...this.#variablesIn(env, redirects) };
   }
 
-  #reportOnce(item: Qualifier): void {
-    if (!this.#reported.has(item.text)) this.#report(item);
-    this.#reported.add(item.text);
+  #reportOnce(notice: Parameters<Report>[0]): void {
+    if (!isQualifier(notice) || !this.#reported.has(notice.text)) this.#report(notice);
+    if (isQualifier(notice)) this.#reported.add(notice.text);
   }
 }
 
@@ -334,16 +376,15 @@ export async function dumpForSearch(
 ): Promise<Result<DumpHandover, readonly Qualifier[]>> {
   if (plan === null || !testsApplication(plan)) return ok({ env: {}, descriptors: [] });
   const blockers: Qualifier[] = [];
-  const servers = new PrivateServers((notice) => {
+  // Each run refuses what needs the tap.
+  const links = { tap: { commandLauncher: [], redirectsSockets: true }, relay: null, remote: [] };
+  const servers = await PrivateServers.open(plan, links, (notice) => {
     // Each run reports the hints itself.
     if (typeof notice === 'string') onProgress(notice);
     else if (isQualifier(notice) && notice.level === 'blocker') blockers.push(notice);
   });
   try {
-    await servers.begin(plan);
-    // Each run refuses what needs the tap.
-    servers.setLinks({ processes: true, commands: true, sockets: true }, null);
-    const provided = await servers.provide(plan, true);
+    const provided = await servers.provide(plan, [], 'dumps');
     return provided.ok ? ok(dumpHandover(plan.environment, onProgress)) : err(blockers);
   } finally {
     await servers.close();

@@ -100,8 +100,7 @@ export async function prepare(
   const { stateFolder, privateServers, movedPorts } = resources;
   const specs = await movedPorts.move(keepPorts(before, planned.specs), plan);
   const starting = specs.filter((spec) => !before.some((running) => running.name === spec.name));
-  privateServers.entryMoves = movedPorts.moves;
-  const provided = await privateServers.provide(plan);
+  const provided = await privateServers.provide(plan, movedPorts.moves);
   if (!provided.ok) return provided;
   const services = privateServers.services(true);
   const stateDir = stateFolder.path;
@@ -194,11 +193,6 @@ export async function publishServices({ services, relay, privateServers }: RunRe
   ]);
 }
 
-/** Returns the launcher of a command beside the processes, such as a step. Undefined if it has no store to be kept from, or no tap. */
-export function commandLauncherOf({ tap, privateServers }: RunResources): readonly string[] | undefined {
-  return (privateServers.guardsCommands && tap?.commandLauncher) || undefined;
-}
-
 /** Resolves to the processes with the variables of a test, or to everything that the test must not share. */
 async function admitted(
   planned: readonly Prepared[],
@@ -252,8 +246,7 @@ function underTap(process: ProcessSpec, resources: RunResources): ProcessSpec {
   const { tap, relay, fabric } = resources;
   if (tap === null || adminSocket !== null || fabric.supports(name).ok || (relay === null && endpoint !== null))
     return process;
-  const checkLauncher = commandLauncherOf(resources);
-  return { ...process, launcher: [...tap.launcher, name], ...(checkLauncher && { checkLauncher }) };
+  return { ...process, launcher: [...tap.launcher, name] };
 }
 
 /** Loads or creates the generated clusters, claims their ports, and sets up the fabric and the certificates. */

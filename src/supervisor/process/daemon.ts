@@ -5,7 +5,7 @@
  */
 
 import { statSync } from 'node:fs';
-import { type Shell, standBy } from '../../base/shell.ts';
+import { type Shell, type ShellPlace, standBy } from '../../base/shell.ts';
 import { within } from '../../base/within.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import { readIfThere } from '../small-files.ts';
@@ -42,6 +42,11 @@ export interface DaemonEvents {
   onOver(exit: Exit): void;
 }
 
+/** In a test, a stop command is kept from outside servers like a ready check. */
+function stopPlace({ cwd, env, readyEnv, checkLauncher: launcher }: ProcessSpec): ShellPlace {
+  return { cwd, env: launcher === undefined ? env : { ...env, ...readyEnv }, launcher };
+}
+
 export class Daemon {
   readonly #instance: DaemonInstance;
   readonly #events: DaemonEvents;
@@ -74,7 +79,7 @@ export class Daemon {
     const { stop } = instance.spec;
     this.#instance = instance;
     this.#events = events;
-    this.#standby = stop === undefined ? null : standBy(stop, 'clusterctl-stop', instance.spec);
+    this.#standby = stop === undefined ? null : standBy(stop, 'clusterctl-stop', stopPlace(instance.spec));
     instance.group.onExit((exit) => {
       this.#launcher = { exit, atMs: performance.now() };
       this.#look();
@@ -123,7 +128,7 @@ export class Daemon {
   }
 
   #runStop(command: string, signal: Signal): void {
-    const { spec, env, group, log } = this.#instance;
+    const { spec, group, log } = this.#instance;
     const ended = (exit: Exit) => {
       if (this.#isClosed) return;
       this.#stop = exit.code === 0 ? 'done' : 'failed';
@@ -137,7 +142,8 @@ export class Daemon {
     group.resume();
     // At the old path, the command could stop the server of another checkout.
     const cwd = this.#events.currentPath?.(spec.cwd) ?? spec.cwd;
-    const stopper = startGroup({ command, cwd }, env, { pipes: null }, ended);
+    const { env, launcher: wrapper = [] } = stopPlace({ ...spec, env: this.#instance.env });
+    const stopper = startGroup({ command, cwd, wrapper }, env, { pipes: null }, ended);
     if (stopper === null) return;
     const { leader, id } = stopper;
     if (leader.stdout !== null) log.attach(leader.stdout, 'stdout', id);

@@ -20,11 +20,11 @@ export interface ProcessSpec extends CopiedSettings {
   readonly command: string;
   /** The program and arguments that start the command: see launcher.ts. Absent if the command is spawned directly. */
   readonly launcher?: readonly string[];
-  /** The same for the command of its ready check. */
+  /** What starts its checks and its `stop` command in a test. It keeps them in their process group. */
   readonly checkLauncher?: readonly string[];
   /** A program with its first arguments that executes the command in its own place, below the launcher. */
   readonly wrapper?: readonly string[];
-  /** The same, below the wrapper. It keeps the process of a test from outside stores. */
+  /** The same, below the wrapper. It keeps the process of a test from outside servers. */
   readonly sandbox?: readonly string[];
   /** The hint after a failed first start: how the wrapper may have caused the failure, and how to run without the wrapper. */
   readonly wrapperHint?: string;

@@ -111,6 +111,10 @@ export function isStore(protocol: Protocol | undefined): protocol is Protocol {
   return protocol !== undefined && stores.includes(protocol);
 }
 
+export function storeAtPort(port: number): Protocol | undefined {
+  return [protocolAtPort(port)].find(isStore);
+}
+
 /** Returns the store that a command runs. */
 export function storeOfProgram(command: string): Protocol | undefined {
   return stores.find(({ programs }) => programs?.test(command));

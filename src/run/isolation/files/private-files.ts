@@ -22,7 +22,7 @@ import type { RunPlan } from '../../project/plan.ts';
 import { processSettings } from '../../project/process-settings.ts';
 import type { Report } from '../../report.ts';
 import { ciRemedy, sharesAllData, sharesData } from '../policy/consent.ts';
-import { StandIns } from '../servers/stand-ins.ts';
+import { TestSockets } from '../servers/test-sockets.ts';
 import { copiesFolder, copyData, copyPathOf, copyVariables, copyWithin, type DataKind } from './copies.ts';
 import { hasOnlyTestData } from './data-records.ts';
 import { hasContent, isSqlite, isWritable, namedPaths, pathAssignmentsIn } from './databases.ts';
@@ -40,7 +40,7 @@ type Variables = Readonly<Record<string, string>>;
 export class PrivateFiles {
   readonly #options: RunOptions;
   readonly #report: Report;
-  readonly #listeners = new StandIns();
+  readonly #listeners = new TestSockets();
   /** By the real path of the original. A copy is null if it has failed. */
   readonly #copies = new Map<string, Promise<string | null>>();
   /** The finished copies of the files and folders that variables name. */

@@ -12,14 +12,13 @@ import { isOfThisMachine } from '../../../supervisor/services/network.ts';
 import { hasAddress, type Service, variablesWith } from '../../../supervisor/services/service.ts';
 import type { OutsideCall } from '../../../supervisor/services/undeclared.ts';
 import { addressedText, type CopyPort, portsNamedBy, reachedText } from '../policy/address-rules.ts';
-import type { CallRouter } from './call-router.ts';
 import type { DevelopmentCopies } from './development-copies.ts';
 
 const intervalMs = 1_000;
 
 export interface WatchedCallers {
   processes(): readonly SupervisedProcess[];
-  readonly router: Pick<CallRouter, 'needsWatch' | 'judgeOpenCall'>;
+  readonly router: { readonly needsWatch: boolean; judgeOpenCall(call: OutsideCall): Promise<void> };
   /** The user has chosen the addresses of these. */
   services(): readonly Service[];
   /** Resolves to the connections that are open now, and to all earlier ones that are known. */

@@ -2,11 +2,14 @@
 import { relative } from 'node:path';
 import { qualifier } from '../../../base/qualifier.ts';
 import { system } from '../../../base/system/system.ts';
+import type { Address } from '../../../supervisor/participant.ts';
 import type { Spec } from '../../../supervisor/plan.ts';
 import { claimPort, releasePort } from '../../../supervisor/ports/claims.ts';
 import { serverPort, withServerPort } from '../../../supervisor/ports/server-port.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
+import { isLocalhost } from '../../../supervisor/services/connection-string.ts';
 import { type Move, movedAddress, movedCommand } from '../../../supervisor/services/moved-addresses.ts';
+import { isOfThisMachine } from '../../../supervisor/services/network.ts';
 import { readIfThere } from '../../../supervisor/small-files.ts';
 import { procfileLocation } from '../../options.ts';
 import type { RunPlan } from '../../project/plan.ts';
@@ -20,6 +23,11 @@ import type { DevelopmentCopies } from './development-copies.ts';
 /** Calls to `from` belong to the process of this name, which listens at `to`. */
 export interface EntryMove extends Move {
   readonly name: string;
+}
+
+/** Returns the move of the test's entry whose command names this address. */
+export function entryAt(moves: readonly EntryMove[], { host, port }: Address): EntryMove | undefined {
+  return moves.find(({ from }) => from.port === port && (isLocalhost(host) || isOfThisMachine(host)));
 }
 
 export class MovedPorts {

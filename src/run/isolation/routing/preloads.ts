@@ -9,7 +9,7 @@ import { realPath } from '../../../supervisor/control/path.ts';
 import { localAddressesOf } from '../../../supervisor/services/network.ts';
 import { loaderVariables, PreloadFolder } from '../../programs/preloads.ts';
 import { programsFolder } from '../../programs/programs.ts';
-import type { StandIns } from '../servers/stand-ins.ts';
+import type { TestSockets } from '../servers/test-sockets.ts';
 
 /** The name under which a program asks. */
 export const callerVariable = 'CLUSTERCTL_GUARD_CALLER';
@@ -23,8 +23,8 @@ export class Preloads {
     this.#folder = folder;
   }
 
-  static async open(standIns: StandIns, judge: CallJudge): Promise<Preloads> {
-    return new Preloads(await PreloadFolder.open(standIns, (fields) => respond(fields, judge)));
+  static async open(testSockets: TestSockets, judge: CallJudge): Promise<Preloads> {
+    return new Preloads(await PreloadFolder.open(testSockets, (fields) => respond(fields, judge)));
   }
 
   /** Returns the variables that load the files beside what `env` loads. */

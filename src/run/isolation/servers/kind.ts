@@ -31,19 +31,21 @@ export interface ClientDefaults {
   /** The variable from which clients take the port. */
   readonly portVariable: string;
   /** Returns the variables that lead a client without an address of its own there. */
-  variablesFor(standIn: StandIn, env: EnvironmentVariables): Readonly<Record<string, string>>;
-  /** Returns the option files to which those variables lead, by their names. Present if its clients need `StandIn.socket`. */
+  variablesFor(replacement: ReplacementAddress, env: EnvironmentVariables): Readonly<Record<string, string>>;
+  /** Returns the option files to which those variables lead, by their names. Present if its clients need `ReplacementAddress.socket`. */
   filesFor?(address: Address, socket: string): Readonly<Record<string, string>>;
   /** Returns the variables with which development refuses a login that the private server accepts. */
   guardIn?(env: EnvironmentVariables): Readonly<Record<string, string>>;
-  /** Returns parts of the errors of a client that has missed this stand-in: at development, or at a socket that does not exist. */
-  signsOfMiss(standIn: Address): readonly string[];
+  /** Matches a script that creates a server of its own, which would refuse such a login too. */
+  readonly createsServer?: RegExp;
+  /** Returns parts of the errors of a client that has missed this replacement: at development, or at a socket that does not exist. */
+  signsOfMiss(replacement: Address): readonly string[];
   /** The change that makes a client follow the variables. */
   readonly remedy: string;
 }
 
 /** Where one program finds a private server. */
-export interface StandIn {
+export interface ReplacementAddress {
   readonly address: Address;
   /** A unix socket, and the folder with the result of `filesFor`. */
   readonly socket: { readonly path: string; readonly files: string } | null;

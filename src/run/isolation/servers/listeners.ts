@@ -8,7 +8,7 @@ import type { Address } from '../../../supervisor/participant.ts';
 import { isLocalhost } from '../../../supervisor/services/connection-string.ts';
 import { type Protocol, storeOfProgram } from '../../../supervisor/services/protocols.ts';
 import { runVariable } from '../../addresses/variables.ts';
-import type { Ownership } from '../policy/decision.ts';
+import type { Ownership } from '../policy/policy.ts';
 import { askDevelopment, askPorts } from './development.ts';
 import { containerAt } from './place.ts';
 
@@ -73,6 +73,15 @@ export class Listeners {
     // Nothing tells the age of an unlisted server: it is another user's on macOS, or Docker has published it by firewall rules.
     const isListed = table?.all.some(isThere) === true;
     return isListed || (await this.hasNewContainerAt(address)) ? 'new' : 'outside';
+  }
+
+  /** Resolves to a cheap `ownershipOf` for `oldPorts`. It counts the servers of `start` as `outside`. */
+  async ownershipOfOldPorts(): Promise<(port: number) => Ownership> {
+    const [table, { own, related }] = await Promise.all([system.listeners(), this.#family()]);
+    const portsOf = (pids: readonly number[]) =>
+      new Set(pids.flatMap((pid) => table?.of(pid) ?? []).map(({ port }) => port));
+    const [ownPorts, relatedPorts] = [portsOf(own), portsOf(related)];
+    return (port) => (ownPorts.has(port) ? 'own' : relatedPorts.has(port) ? 'related' : 'outside');
   }
 
   /** Resolves to whether a container that has started after the test publishes this address. Its processes are nobody's descendants. */

@@ -35,6 +35,8 @@ export interface PublishingContainer {
   /** Its own name, and that of its Compose service. */
   readonly names: readonly string[];
   readonly image: string;
+  /** The name by which its image was chosen. */
+  readonly tag: string;
   /** The port of the server within the container. */
   readonly port: number;
   readonly variables: Readonly<Record<string, string>>;
@@ -51,27 +53,37 @@ const errorBytesMax = 16 * 1024;
 
 /** Resolves to the running container that publishes this local address. Null if there is none, or no engine. */
 export async function containerAt({ port }: Address): Promise<PublishingContainer | null> {
+  return (await publishedPorts()).get(port) ?? null;
+}
+
+/** Resolves to the running containers, by the TCP ports that they publish. */
+export async function publishedPorts(): Promise<ReadonlyMap<number, PublishingContainer>> {
   const ids = (await output('docker', ['ps', '--quiet'])).split('\n').filter(Boolean);
   const json = ids.length === 0 ? '[]' : await output('docker', ['inspect', ...ids]);
   const all = tryOr((): unknown => JSON.parse(json), []);
+  const published = new Map<number, PublishingContainer>();
   for (const item of Array.isArray(all) ? all.filter(isObject) : []) {
-    const [container, network, config] = [parseContainer(item), item['NetworkSettings'], item['Config']];
+    const [container, network] = [parseContainer(item), item['NetworkSettings']];
+    if (container === null) continue;
+    const config = isObject(item['Config']) ? item['Config'] : {};
     const ports = isObject(network) && isObject(network['Ports']) ? network['Ports'] : {};
-    const [inner] =
-      Object.entries(ports).find(
-        ([name, bindings]) =>
-          name.endsWith('/tcp') &&
-          Array.isArray(bindings) &&
-          bindings.some((binding) => isObject(binding) && binding['HostPort'] === String(port)),
-      ) ?? [];
-    if (container === null || inner === undefined) continue;
-    const lines: readonly unknown[] = isObject(config) && Array.isArray(config['Env']) ? config['Env'] : [];
+    const lines: readonly unknown[] = Array.isArray(config['Env']) ? config['Env'] : [];
     const variables = Object.fromEntries(lines.map((line) => String(line).split(/=(.*)/s, 2)));
     const names = [container.name, ...(container.composeService?.split('/').slice(1) ?? [])];
     const startedMs = Date.parse(String(isObject(item['State']) ? item['State']['StartedAt'] : '')) || 0;
-    return { id: container.id, names, image: container.image, port: parseInt(inner, 10), variables, startedMs };
+    const facts = {
+      id: container.id,
+      names,
+      image: container.image,
+      tag: String(config['Image']),
+      variables,
+      startedMs,
+    };
+    for (const [inner, bindings] of Object.entries(ports))
+      for (const binding of inner.endsWith('/tcp') && Array.isArray(bindings) ? bindings.filter(isObject) : [])
+        published.set(Number(binding['HostPort']), { ...facts, port: parseInt(inner, 10) });
   }
-  return null;
+  return published;
 }
 
 /**

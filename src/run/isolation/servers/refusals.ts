@@ -2,7 +2,7 @@
 import { listed } from '../../../base/english.ts';
 import { plainText } from '../../../base/plain-text.ts';
 import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
-import { protocolAtPort, storeOfSocket } from '../../../supervisor/services/protocols.ts';
+import { mail, protocolAtPort, storeOfSocket } from '../../../supervisor/services/protocols.ts';
 import { ciRemedy } from '../policy/consent.ts';
 import type { ServerKind } from './kind.ts';
 import { kinds } from './kinds.ts';
@@ -42,8 +42,19 @@ export function noPrivateServer(refused: readonly RefusedServer[]): Qualifier {
 /** For a call that has not been made. */
 export function refusedCall(caller: string, server: OutsideServer, isOfStart: boolean): Qualifier {
   const what = isOfStart ? 'which belongs to clusterctl start' : 'which is outside the test';
-  const text = withConsent([`${caller} calls ${describeServer(server)}, ${what}, and ${notCopied}`], [server]);
+  const isMail = (namedProtocol(server) ?? protocolAtPort(server.address?.port ?? 0)) === mail;
+  const why = isMail ? 'it is no known mail catcher, so it may deliver the mails' : notCopied;
+  const text = withConsent([`${caller} calls ${describeServer(server)}, ${what}, and ${why}`], [server]);
   return qualifier(isOfStart ? 'reaches-development' : 'undeclared-server', text);
+}
+
+/** For a call that has found a closed port, after which the test goes on. */
+export function closedCall(caller: string, server: OutsideServer): Qualifier {
+  const lines = [
+    `${caller} has found a closed port at ${describeServer(server)}, because that server is outside the test, so tests may have been skipped`,
+    sentence(`to let tests use that server, put into clusterctl.yaml ${consentSetting([server])}`),
+  ];
+  return qualifier('closed-call', lines.map(plainText).join('\n  '));
 }
 
 /** For a call that has been made, since there is no tap. */
@@ -60,7 +71,7 @@ export function deniedCall(caller: string, server: OutsideServer, remedy: string
 
 /** Returns the change that leads a client to the private server, without the tap. */
 export function remedyOfMiss(server: OutsideServer, kind: ServerKind | undefined): string {
-  if (kind === undefined) return notCopied;
+  if (kind === undefined) return `${notCopied}, and only if the client takes its address from a variable`;
   return kind.defaults?.remedy ?? `let it take the address from ${variablesOf(server).join(' or ') || 'a variable'}`;
 }
 

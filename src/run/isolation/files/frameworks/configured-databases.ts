@@ -18,12 +18,12 @@ import { railsFile } from './rails.ts';
 
 type Read = (content: string, env: EnvironmentVariables) => readonly DatabaseSettings[];
 
-const anyStandIn = { address: { host: '', port: 0 }, socket: { path: '', files: '' } };
+const anyReplacement = { address: { host: '', port: 0 }, socket: { path: '', files: '' } };
 
 export async function configuredDatabases(plan: RunPlan): Promise<readonly ConfiguredDatabase[]> {
   const { planned, config, options } = plan;
   const env: EnvironmentVariables = Object.assign({}, ...searchedEnvironments(plan));
-  const changeable = [env, ...kinds.map(({ defaults }) => defaults?.variablesFor(anyStandIn, env) ?? {})];
+  const changeable = [env, ...kinds.map(({ defaults }) => defaults?.variablesFor(anyReplacement, env) ?? {})];
   const otherEnv = Object.fromEntries(changeable.flatMap(Object.keys).map((name) => [name, 'other']));
   const readFile = (path: string, read: Read): readonly ConfiguredDatabase[] => {
     const content = readIfThere(path);

@@ -12,6 +12,7 @@ export async function openLandlock(): Promise<Result<Mechanism, string>> {
   return ok({
     deniesSockets: false,
     error: 'Permission denied',
+    code: 'EACCES',
     wrapperFor: ({ ports }) => [path, ports.join()],
     close,
   });

@@ -1,5 +1,5 @@
 /**
- * Without the tap, the kernel denies the programs of a test the ports and sockets of outside stores. It cannot redirect a call, so a client
+ * Without the tap, the kernel denies the programs of a test the outside servers that the policy does not allow. It cannot redirect a call, so a client
  * that follows neither the variables nor a preloaded file fails, and development's data stays.
  */
 import { listed } from '../../../../base/english.ts';
@@ -7,45 +7,44 @@ import { type Qualifier, qualifier } from '../../../../base/qualifier.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { system } from '../../../../base/system/system.ts';
 import type { Target } from '../../../../supervisor/ports/quiet-check.ts';
+import type { CallerRole } from '../../policy/policy.ts';
 import { describeServer, type OutsideServer } from '../../servers/named-servers.ts';
 import { deniedCall, type RefusedServer, remedyOfMiss } from '../../servers/refusals.ts';
-import type { StandIns } from '../../servers/stand-ins.ts';
-import type { DeniedStore } from './denied-stores.ts';
+import type { TestSockets } from '../../servers/test-sockets.ts';
+import type { DeniedServer } from './denied-servers.ts';
 import { openLandlock } from './landlock.ts';
 import type { Mechanism } from './mechanism.ts';
 import { openSeatbelt } from './seatbelt.ts';
 
-/** A `command` is that of `clusterctl test`, a step, a check or an action. */
-export type SandboxRole = 'process' | 'command';
-
 const variable = 'CLUSTERCTL_SANDBOX';
 const choices = ['auto', 'processes', 'off'];
 
+/** Returns why the variable is invalid, or null. */
+export function sandboxChoiceProblem(): string | null {
+  const choice = process.env[variable] || 'auto';
+  return choices.includes(choice) ? null : `${variable} must be ${listed(choices, 'or')}, not ${choice}`;
+}
+
 export class Sandbox {
-  readonly #standIns: StandIns;
-  readonly #choice = process.env[variable] || 'auto';
+  readonly #testSockets: TestSockets;
+  readonly #choice = process.env[variable];
   #mechanism: Result<Mechanism, string> | null = null;
-  #denied: readonly DeniedStore[] = [];
+  #denied: readonly DeniedServer[] = [];
   #hasSeenError = false;
 
-  constructor(standIns: StandIns) {
-    this.#standIns = standIns;
-  }
-
-  /** Why the variable is invalid, or null. */
-  get choiceProblem(): string | null {
-    return choices.includes(this.#choice) ? null : `${variable} must be ${listed(choices, 'or')}, not ${this.#choice}`;
+  constructor(testSockets: TestSockets) {
+    this.#testSockets = testSockets;
   }
 
   /**
    * Applies to the programs that start later. `required` are servers that a client is likely to reach by an address in its own
    * files. Resolves to those of them that the sandbox cannot protect either.
    */
-  async deny(stores: readonly DeniedStore[], required: readonly OutsideServer[]): Promise<readonly RefusedServer[]> {
-    if (this.#choice === 'off' || stores.length + required.length === 0) return [];
-    this.#mechanism ??= await (system.name === 'macOS' ? openSeatbelt(this.#standIns) : openLandlock());
+  async deny(servers: readonly DeniedServer[], required: readonly OutsideServer[]): Promise<readonly RefusedServer[]> {
+    if (this.#choice === 'off' || servers.length + required.length === 0) return [];
+    this.#mechanism ??= await (system.name === 'macOS' ? openSeatbelt(this.#testSockets) : openLandlock());
     const mechanism = this.#mechanism;
-    this.#denied = stores.filter(
+    this.#denied = servers.filter(
       ({ target }) => mechanism.ok && (mechanism.value.deniesSockets || !('path' in target)),
     );
     return required.flatMap((server) => {
@@ -61,7 +60,7 @@ export class Sandbox {
   }
 
   /** Returns the program that executes a command in the sandbox, or undefined if it needs none. */
-  wrapperFor(role: SandboxRole): readonly string[] | undefined {
+  wrapperFor(role: CallerRole): readonly string[] | undefined {
     const isExempt = role === 'command' && this.#choice === 'processes';
     if (isExempt || this.#denied.length === 0 || !this.#mechanism?.ok) return undefined;
     const targets = this.#denied.map(({ target }) => target);
@@ -71,31 +70,34 @@ export class Sandbox {
     });
   }
 
-  /** Returns a blocker for each store that this output of a process names in the same line as the sandbox's error. */
-  deniedCallsIn(name: string, output: Buffer): readonly Qualifier[] {
-    if (this.#denied.length === 0 || !this.#mechanism?.ok) return [];
-    const lines = output.toString().match(new RegExp(`^.*${this.#mechanism.value.error}.*$`, 'gim')) ?? [];
-    this.#hasSeenError ||= lines.length > 0;
-    const isIn = (line: string, target: Target): boolean =>
-      'path' in target
-        ? line.includes(target.path.slice(target.path.lastIndexOf('/')))
-        : new RegExp(String.raw`(?:[a-z\d\]]:|port )${target.port}\b`).test(line);
-    return this.#denied
-      .filter(({ target }) => lines.some((line) => isIn(line, target)))
-      .map(({ server, kind }) => deniedCall(name, server, remedyOfMiss(server, kind)));
+  /** Whether the programs in this role can reach the server neither at its port nor at a socket. */
+  encloses({ address }: OutsideServer, role: CallerRole): boolean {
+    const deniesSockets = this.#mechanism?.ok === true && this.#mechanism.value.deniesSockets;
+    return deniesSockets && this.#deniesPort(address?.port) && this.wrapperFor(role) !== undefined;
   }
 
-  /** Returns what may explain a failure. Many clients do not name the denied address, and the output of commands is not read. */
-  failureHints(hasRunCommands: boolean): readonly Qualifier[] {
-    const mayApply = this.#hasSeenError || (hasRunCommands && this.wrapperFor('command') !== undefined);
-    if (!mayApply || !this.#mechanism?.ok) return [];
-    const servers = new Set(this.#denied.map(({ server }) => describeServer(server)));
+  /** Returns a blocker for each server that this output of a process names in the same line as the sandbox's error. */
+  deniedCallsIn(name: string, output: Buffer): readonly Qualifier[] {
+    const lines = this.#errorsIn(output.toString());
+    this.#hasSeenError ||= lines.length > 0;
+    return this.#namedIn(lines).map(({ server, kind }) => deniedCall(name, server, remedyOfMiss(server, kind)));
+  }
+
+  /**
+   * Returns a hint if there is a sign that the sandbox has caused a failure: its error, or a denied address in a failed command.
+   * `failure` is what is known of the failed commands. The output of the command of `test` goes to the terminal unread.
+   */
+  failureHints(failure: string): readonly Qualifier[] {
+    const text = this.wrapperFor('command') === undefined ? '' : failure;
+    const named = this.#namedIn([text]);
+    if (!this.#mechanism?.ok || !(this.#hasSeenError || named.length + this.#errorsIn(text).length > 0)) return [];
+    const stores = (named.length > 0 ? named : this.#denied).filter(({ kind }) => kind !== undefined);
+    const servers = new Set((named.length > 0 ? named : stores).map(({ server }) => describeServer(server)));
+    const all = [...servers, ...(named.length > 0 ? [] : ['the other servers outside the test'])];
     const anywhere = { address: { host: '', port: 0 }, socket: null };
-    const names = new Set(
-      this.#denied.flatMap(({ kind }) => Object.keys(kind?.defaults?.variablesFor(anywhere, {}) ?? {})),
-    );
+    const names = new Set(stores.flatMap(({ kind }) => Object.keys(kind?.defaults?.variablesFor(anywhere, {}) ?? {})));
     const lines = [
-      `without the tap, a sandbox denies connections to ${listed([...servers], 'and')}`,
+      `without the tap, a sandbox denies connections to ${listed(all, 'and')}`,
       `If a client says "${this.#mechanism.value.error}", let it take both host and port from variables.`,
       ...(names.size === 0 ? [] : [`For a server that the test starts itself, unset ${listed([...names], 'and')}.`]),
       `sudo and a browser's own sandbox need ${variable}=processes, or off within a process.`,
@@ -109,8 +111,24 @@ export class Sandbox {
 
   #protectionOf({ address, sockets }: OutsideServer, { deniesSockets }: Mechanism): Result<void, string> {
     if (sockets.length > 0) return deniesSockets ? ok(undefined) : err('Linux cannot deny a unix socket');
-    return this.#denied.some(({ target }) => 'port' in target && target.port === address?.port)
-      ? ok(undefined)
-      : err('the test may use the same port of another machine');
+    return this.#deniesPort(address?.port) ? ok(undefined) : err('the test may use the same port of another machine');
+  }
+
+  #deniesPort(port: number | undefined): boolean {
+    return this.#denied.some(({ target }) => 'port' in target && target.port === port);
+  }
+
+  #errorsIn(text: string): readonly string[] {
+    if (this.#denied.length === 0 || !this.#mechanism?.ok) return [];
+    const { error, code } = this.#mechanism.value;
+    return text.match(new RegExp(`^.*(?:${error}|connect ${code}).*$`, 'gim')) ?? [];
+  }
+
+  #namedIn(lines: readonly string[]): readonly DeniedServer[] {
+    const isIn = (line: string, target: Target): boolean =>
+      'path' in target
+        ? line.includes(target.path.slice(target.path.lastIndexOf('/')))
+        : new RegExp(String.raw`(?:[a-z\d\]]:|port[ =]|-p ?)${target.port}\b`, 'i').test(line);
+    return this.#denied.filter(({ target }) => lines.some((line) => isIn(line, target)));
   }
 }

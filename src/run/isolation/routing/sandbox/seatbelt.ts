@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { runShell } from '../../../../base/shell.ts';
-import type { StandIns } from '../../servers/stand-ins.ts';
+import type { TestSockets } from '../../servers/test-sockets.ts';
 import type { Denied, Mechanism } from './mechanism.ts';
 
 const probeTimeoutMs = 30_000;
@@ -14,20 +14,21 @@ call "http://127.0.0.1:$1"; call --unix-socket "$2" http://localhost; call "http
 const seatbelt: Mechanism = {
   deniesSockets: true,
   error: 'Operation not permitted',
+  code: 'EPERM',
   wrapperFor: (denied) => ['/bin/sh', '-c', script, profileOf(denied)],
   close() {},
 };
 
 /** Apple does not document the profiles, so this tries one on three listeners. The error says why the sandbox cannot be used. */
-export async function openSeatbelt(standIns: StandIns): Promise<Result<Mechanism, string>> {
+export async function openSeatbelt(testSockets: TestSockets): Promise<Result<Mechanism, string>> {
   const reached = new Set<string>();
   const listener = (name: string) => (socket: Socket) => {
     reached.add(name);
     socket.destroy();
   };
-  const { port } = await standIns.listenOnPort(listener('denied'));
-  const path = await standIns.listenOnPath(listener('denied'));
-  const allowed = await standIns.listenOnPort(listener('allowed'));
+  const { port } = await testSockets.listenOnPort(listener('denied'));
+  const path = await testSockets.listenOnPath(listener('denied'));
+  const allowed = await testSockets.listenOnPort(listener('allowed'));
   await runShell(probeScript, {
     cwd: '/',
     env: {},

@@ -20,11 +20,12 @@ export const postgres: ServerKind = {
   defaults: {
     portVariable: 'PGPORT',
     variablesFor: ({ address: { host, port } }) => ({ PGHOST: host, PGPORT: String(port) }),
-    guardIn: ({ PGOPTIONS = '', PGDATESTYLE = guardWord }) => ({
+    guardIn: ({ PGOPTIONS = '', PGGEQO = guardWord }) => ({
       PGOPTIONS: PGOPTIONS.includes(guardOption) ? PGOPTIONS : `${PGOPTIONS} ${guardOption}`.trim(),
-      // A client's own `options` replace PGOPTIONS, whereas libpq sends these two in any case.
-      [PGDATESTYLE === guardWord ? 'PGDATESTYLE' : 'PGGEQO']: guardWord,
+      // A client's own `options` replace PGOPTIONS, whereas libpq sends this one in any case. Unlike PGDATESTYLE, no server reads it.
+      PGGEQO,
     }),
+    createsServer: /\binitdb\b/,
     signsOfMiss: ({ port }) => [`"${guardWord}"`, `${postgresSocket('', port)}"`],
     remedy:
       'remove the port and the folder of the socket from its settings, so that it takes PGHOST and PGPORT, or let it take its address from a variable',

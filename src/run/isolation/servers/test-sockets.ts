@@ -1,4 +1,4 @@
-/** The listeners that take the place of outside servers: a port of 127.0.0.1 for each, and unix sockets in a private folder. */
+/** The listeners that a test opens for its own programs: ports of 127.0.0.1, and unix sockets in a private folder. */
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
@@ -7,7 +7,7 @@ import type { Address } from '../../../supervisor/participant.ts';
 import { socketParent } from './place.ts';
 import { socketOptions } from './sockets.ts';
 
-export class StandIns {
+export class TestSockets {
   readonly #servers = new Set<Server>();
   readonly #sockets = new Set<Socket>();
   #folder: string | null = null;
@@ -28,14 +28,9 @@ export class StandIns {
     if (this.#folder !== null) listener(this.#folder);
   }
 
-  /** Null if nothing has needed the folder. */
-  get createdFolder(): string | null {
-    return this.#folder;
-  }
-
   /** `onClient` gets paused sockets, which are closed with the listeners. */
-  async listenOnPort(onClient: (socket: Socket) => void): Promise<Address> {
-    const address = (await this.#listen({ host: '127.0.0.1', port: 0 }, onClient)).address();
+  async listenOnPort(onClient: (socket: Socket) => void, port = 0): Promise<Address> {
+    const address = (await this.#listen({ host: '127.0.0.1', port }, onClient)).address();
     return { host: '127.0.0.1', port: typeof address === 'object' ? (address?.port ?? 0) : 0 };
   }
 
@@ -68,7 +63,7 @@ export class StandIns {
   }
 }
 
-/** Writes files into a folder beside the socket of a stand-in, and returns that folder. */
+/** Writes files into a folder beside the socket of a replacement, and returns that folder. */
 export function writeBeside(socket: string, files: Readonly<Record<string, string>>): string {
   const folder = `${socket}.d`;
   // Running programs may be reading the files, which would be the same.

@@ -1,29 +1,33 @@
-/** Finds the ports and unix sockets of the outside stores that a test must not reach. */
+/** Finds the ports and unix sockets of the outside servers that the policy does not allow. */
 import { existsSync } from 'node:fs';
 import { system } from '../../../../base/system/system.ts';
 import { realPath } from '../../../../supervisor/control/path.ts';
 import type { Target } from '../../../../supervisor/ports/quiet-check.ts';
-import { isStore, protocolAtPort } from '../../../../supervisor/services/protocols.ts';
+import type { Caller, CallGuard, Judgement } from '../../servers/call-guard.ts';
 import { kinds } from '../../servers/kinds.ts';
 import { storeProcesses } from '../../servers/listeners.ts';
 import type { OutsideServer } from '../../servers/named-servers.ts';
-import type { CallGuard, Judgement } from '../call-guard.ts';
 
-export interface DeniedStore extends Pick<Judgement, 'server' | 'kind'> {
+export interface DeniedServer extends Pick<Judgement, 'server' | 'kind'> {
   readonly target: Target;
+  readonly isStore: boolean;
 }
 
-/** `replaced` are the servers that have a stand-in, and `oldPorts` those that listened when the test began. */
-export async function deniedStores(
+/** The sandbox denies a port on every host, and a test may need these on others: for git, and for the web. */
+const commonPorts = [22, 80, 443];
+
+/** `replaced` are the servers that have a replacement, and `oldPorts` those that listened when the test began. */
+export async function deniedServers(
   guard: CallGuard,
+  caller: Caller,
   replaced: readonly OutsideServer[],
   oldPorts: ReadonlySet<number>,
-): Promise<readonly DeniedStore[]> {
+): Promise<readonly DeniedServer[]> {
   const stores = storeProcesses();
-  const table = await system.listeners();
+  const [table, ofOldPorts] = await Promise.all([system.listeners(), guard.observerOfOldPorts()]);
   const ports = new Set([
     ...replaced.flatMap(({ address }) => address?.port ?? []),
-    ...[...oldPorts].filter((port) => isStore(protocolAtPort(port))),
+    ...oldPorts,
     // The ports of another user's process are hidden.
     ...stores.flatMap(({ pid, protocol }) => [protocol.port, ...(table?.of(pid) ?? []).map(({ port }) => port)]),
   ]);
@@ -39,11 +43,14 @@ export async function deniedStores(
     ...[...new Set(sockets.map(realPath))].map((path) => ({ path })),
   ];
   const judged = targets.map(async (target) => {
-    const { decision, server, kind } = await guard.judge(target, {
-      isCommand: true,
-      hasDevelopmentCopyAt: () => false,
-    });
-    return decision === 'direct' ? [] : [{ target, server, kind }];
+    const port = 'port' in target ? target.port : 0;
+    const { decision, serverClass, server, kind } = await guard.judge(
+      target,
+      caller,
+      oldPorts.has(port) ? ofOldPorts : undefined,
+    );
+    const isStore = serverClass !== 'other';
+    return decision === 'direct' || (!isStore && commonPorts.includes(port)) ? [] : [{ target, server, kind, isStore }];
   });
   return (await Promise.all(judged)).flat();
 }

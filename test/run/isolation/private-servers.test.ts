@@ -6,16 +6,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
-import { isQualifier, noticeText } from '../../../../src/base/notice.ts';
-import { qualifierLine } from '../../../../src/base/qualifier.ts';
-import { answers } from '../../../../src/base/system/bind.ts';
-import { headlessOptions } from '../../../../src/run/headless.ts';
-import { type CallFacts, decide, type ServerClass } from '../../../../src/run/isolation/policy/decision.ts';
-import { PrivateServers } from '../../../../src/run/isolation/private-servers.ts';
-import { Listeners } from '../../../../src/run/isolation/servers/listeners.ts';
-import type { RunOptions } from '../../../../src/run/options.ts';
-import { planRun } from '../../../../src/run/project/plan.ts';
-import { freePorts } from '../../../support/ports.ts';
+import { isQualifier, noticeText } from '../../../src/base/notice.ts';
+import { qualifierLine } from '../../../src/base/qualifier.ts';
+import { answers } from '../../../src/base/system/bind.ts';
+import { headlessOptions } from '../../../src/run/headless.ts';
+import { PrivateServers } from '../../../src/run/isolation/private-servers.ts';
+import { Preloads } from '../../../src/run/isolation/routing/preloads.ts';
+import { Listeners } from '../../../src/run/isolation/servers/listeners.ts';
+import { firstResponse } from '../../../src/run/isolation/servers/sockets.ts';
+import type { RunOptions } from '../../../src/run/options.ts';
+import { planRun } from '../../../src/run/project/plan.ts';
+import { unrelayedCaller } from '../../../src/supervisor/participant.ts';
+import type { SupervisedProcess } from '../../../src/supervisor/process/process.ts';
+import { freePorts } from '../../support/ports.ts';
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -50,13 +53,12 @@ async function provide(project: Project) {
   vi.spyOn(Listeners.prototype, 'ownershipOf').mockImplementation(async ({ port }) =>
     port === up ? 'outside' : 'absent',
   );
+  vi.spyOn(Listeners.prototype, 'ownershipOfOldPorts').mockResolvedValue(() => 'outside');
+  // The preloaded files exist only in a build.
+  vi.spyOn(Preloads, 'open').mockResolvedValue({ variablesFor: () => ({}) } as unknown as Preloads);
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const notices: string[] = [];
-  const servers = new PrivateServers((notice) =>
-    notices.push(isQualifier(notice) ? qualifierLine(notice) : noticeText(notice)),
-  );
   onTestFinished(async () => {
-    await servers.close();
     server.close();
     rmSync(folder, { recursive: true });
   });
@@ -77,10 +79,20 @@ async function provide(project: Project) {
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
   const plan = await planRun(options, { report: () => {}, checkKeys: () => [] });
   if (!plan.ok) throw new Error('the project is invalid');
-  await servers.begin(plan.value);
-  const hasTap = project.hasTap ?? true;
-  servers.setLinks({ processes: hasTap, commands: hasTap, sockets: hasTap }, null);
-  const provided = await servers.provide(plan.value);
+  const tap = project.hasTap === false ? null : { commandLauncher: [], redirectsSockets: true };
+  const servers = await PrivateServers.open(plan.value, { tap, relay: null, remote: [] }, (notice) =>
+    notices.push(isQualifier(notice) ? qualifierLine(notice) : noticeText(notice)),
+  );
+  onTestFinished(() => servers.close());
+  const web = { spec: { name: 'web' }, isDown: true } as SupervisedProcess;
+  servers.attach({
+    processes: () => [web],
+    participants: () => [],
+    copyText: () => null,
+    publishServices: async () => {},
+    ownFolder() {},
+  });
+  const provided = await servers.provide(plan.value, []);
   return {
     servers,
     up,
@@ -88,7 +100,7 @@ async function provide(project: Project) {
     plan: plan.value,
     notices,
     refusal: provided.ok ? null : notices.join('\n'),
-    call: () => servers.router.judgeCall('web', { host: '127.0.0.1', port: up }),
+    call: (caller = 'web') => servers.judgeCall(caller, { host: '127.0.0.1', port: up }),
   };
 }
 
@@ -155,6 +167,8 @@ describe('a call', () => {
     ['a server that nothing names', {}],
     ['another store', { dotenv: 'DB=mongodb://localhost:@UP/shop' }],
     ['a store in a variable of any name', { dotenv: 'SUPABASE_URL=http://localhost:@UP' }],
+    ['a named mail relay', { dotenv: 'SMTP_URL=smtp://localhost:@UP', greeting: '220 mailpit ESMTP Postfix\r\n' }],
+    ['a mail server that only greets', { greeting: '220 ready\r\n' }],
     ['a service', { config: 'services: { api: @UP }' }],
     ['a service of a typed -e', { typed: 'Q=amqp://localhost:@UP', config: 'services: { q: { env: Q } }' }],
     [
@@ -176,18 +190,30 @@ describe('a call', () => {
     ['beside only etcd', { dotenv: 'DB=mongodb://localhost:@UP', procfile: 'etcd: etcd' }],
     ['to a server of a typed -e', { typed: 'DB=postgres://localhost:@UP' }],
     ['to a server in env of the library', { env: { MOCK_PORT: '@UP' } }],
-    ['to a named mail catcher', { dotenv: 'SMTP_HOST=localhost\nSMTP_PORT=@UP' }],
-    ['to a mail catcher that greets', { greeting: '220 ready\r\n' }],
+    ['to a named mail catcher', { dotenv: 'SMTP_HOST=localhost\nSMTP_PORT=@UP', greeting: '220 a ESMTP MailHog\r\n' }],
+    ['to a mail catcher that greets', { greeting: '220 a Mailpit ESMTP Service ready\r\n' }],
+    ['to Docker', { dotenv: 'DOCKER_HOST=tcp://localhost:@UP' }],
+    ["to the JVM's debugger", { dotenv: 'JAVA_TOOL_OPTIONS=-agentlib:jdwp=transport=dt_socket,address=127.0.0.1:@UP' }],
+    ['to the debugger in a command', { procfile: 'web: python -m debugpy --connect @UP web.py' }],
     ['to a proxy', { dotenv: 'https_proxy=http://127.0.0.1:@UP' }],
   ])('%s is made', async ([, project]) => {
     const { refusal, call } = await provide(project);
     expect([refusal, await call()]).toEqual([null, { type: 'direct' }]);
   });
 
+  it('of a command to a server that is no store finds a closed port, and is named with a setting that allows it', async () => {
+    const { call, notices, up } = await provide({});
+    expect(await call(unrelayedCaller)).toEqual({ type: 'refuse' });
+    const [, setting = ''] =
+      /^hint: .*closed port.*\n.*put into clusterctl.yaml (.*)\. \[closed-call\]$/.exec(notices.join()) ?? [];
+    const allowed = await provide({ config: setting.replace(`:${up}`, ':@UP') });
+    expect(await allowed.call(unrelayedCaller)).toEqual({ type: 'direct' });
+  });
+
   it.for([
     ['+PONG\r\n', 'redis'],
     ['N', 'postgres'],
-  ])('to a server that responds with %j goes to a stand-in, which is a service', async ([greeting = '', name]) => {
+  ])('to a server that responds with %j goes to a replacement, which is a service', async ([greeting = '', name]) => {
     const { call, up, servers } = await provide({ greeting });
     const verdict = await call();
     expect(verdict).toMatchObject({ type: 'port', service: `${name}-${up}` });
@@ -198,7 +224,7 @@ describe('a call', () => {
   });
 });
 
-it('without the tap, a variable of any name gets a stand-in, whose first call ends the test', async () => {
+it('without the tap, a variable of any name gets a replacement, whose first call ends the test', async () => {
   const { servers, plan, up, notices } = await provide({
     dotenv: 'SUPABASE_URL=http://localhost:@UP/a',
     hasTap: false,
@@ -227,27 +253,25 @@ it('without the tap, a server that is down gets a closed port, also in the varia
   expect(servers.failureHints()).toMatchObject([{ code: 'closed-port' }]);
 });
 
-it.for<[Partial<CallFacts>, ServerClass, string]>([
-  [{ ownership: 'own' }, 'private', 'direct'],
-  [{ ownership: 'absent', isStoreAddress: true }, 'other', 'direct'],
-  [{ ownership: 'new' }, 'private', 'direct'],
-  [{ ownership: 'new', isStoreAddress: true }, 'private', 'closed'],
-  [{ ownership: 'related' }, 'store', 'direct'],
-  [{ ownership: 'related' }, 'private', 'private'],
-  [{ isCommand: true }, 'other', 'direct'],
-  [{ isCommand: true }, 'store', 'refused'],
-  [{ isCommand: true }, 'private', 'private'],
-  [{ isCommand: true, ownership: 'start' }, 'other', 'refused'],
-  [{ ownership: 'start' }, 'mail', 'direct'],
-  [{ ownership: 'start', isDevelopmentCopy: true }, 'private', 'refused'],
-])('%j with a server of the class %s is %s', async ([facts, serverClass, decision]) => {
-  const usual = { ownership: 'outside', isStoreAddress: false, isCommand: false, isDevelopmentCopy: false } as const;
-  expect(await decide({ ...usual, ...facts, classify: async () => serverClass })).toBe(decision);
+it("without the tap, a closed port leads to the test's own server, and never to one of development", async () => {
+  const { servers, down, notices } = await provide({ dotenv: 'R=redis://127.0.0.1:@DOWN', hasTap: false });
+  const port = Number(new URL(servers.variablesFor({}, 'library')['R'] ?? '').port);
+  const greeting = () => firstResponse({ host: '127.0.0.1', port }, Buffer.alloc(0), AbortSignal.timeout(30_000));
+  expect(await answers('127.0.0.1', port)).toBe(false);
+  await using server = createServer((socket) => socket.on('error', () => {}).end('own'));
+  vi.mocked(Listeners.prototype.ownershipOf).mockResolvedValue('own');
+  await once(server.listen(down, '127.0.0.1'), 'listening');
+  await vi.waitFor(async () => expect(await greeting()).toBe('own'), { timeout: 30_000 });
+  expect(servers.failureHints()).toEqual([]);
+
+  vi.mocked(Listeners.prototype.ownershipOf).mockResolvedValue('new');
+  expect([await greeting(), notices.join()]).toEqual(['', expect.stringContaining('[closed-call]')]);
 });
 
 it('without the tap, a call to a port that was down is judged again once a server of development listens there', async () => {
-  const { servers, down } = await provide({ hasTap: false });
-  const call = () => servers.router.judgePreloaded('web', { host: '127.0.0.1', port: down });
+  const { down } = await provide({ hasTap: false });
+  const opened = vi.mocked(Preloads.open).mock.lastCall?.[1];
+  const call = () => opened?.('web', { host: '127.0.0.1', port: down });
   expect(await call()).toEqual({ type: 'direct' });
   vi.mocked(Listeners.prototype.ownershipOf).mockResolvedValue('outside');
   expect(await call()).toEqual({ type: 'refuse' });
