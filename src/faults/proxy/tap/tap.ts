@@ -52,8 +52,8 @@ interface Listener {
 /** The responses other than a port. */
 const direct = 0;
 const refuse = -1;
-/** The bit of a port that belongs to a stand-in. */
-const standIn = 1 << 16;
+/** The bit of a port that belongs to a replacement. */
+const replacementBit = 1 << 16;
 /** The name fills `sun_path`, because some versions of Node pad a shorter one with zeros, and others do not. */
 const socketNameBytes = 107;
 /** A launcher whose request is longer loses its connection. */
@@ -180,7 +180,7 @@ export class Tap {
     const owner = await this.#serverAt(request);
     const isOfRun = owner !== null || container !== undefined || this.#relayPorts.has(port);
     const verdict = isOfRun ? null : await this.#verdictOf(caller, { host, port }, inode);
-    if (verdict?.type === 'port') return this.#toStandIn(request, verdict.port, verdict.service);
+    if (verdict?.type === 'port') return this.#toReplacement(request, verdict.port, verdict.service);
     if (verdict !== null && verdict.type !== 'direct') return refuse;
     if (caller === unrelayedCaller) return direct;
 
@@ -208,13 +208,13 @@ export class Tap {
   }
 
   /** Never responds with `direct`, which would reach development. */
-  async #toStandIn(request: Request, port: number, service: string | null): Promise<number> {
+  async #toReplacement(request: Request, port: number, service: string | null): Promise<number> {
     const { caller } = request;
-    if (!this.#relays || service === null || caller === unrelayedCaller) return port | standIn;
+    if (!this.#relays || service === null || caller === unrelayedCaller) return port | replacementBit;
     const call = { caller, server: service };
     const to = { host: '127.0.0.1', port };
     const relayPort = this.#admits(call) ? await this.#portFor(call, { ...request, ...to, sourcePort: 0 }, to) : refuse;
-    return relayPort === refuse ? refuse : relayPort | standIn;
+    return relayPort === refuse ? refuse : relayPort | replacementBit;
   }
 
   /** Counts an attempt that a fault hits. Returns false if the fault refuses it. */

@@ -123,7 +123,7 @@ function sessionOf(
   };
 }
 
-/** Returns the password that libpq's password file has for development. Its lines do not match the port of a stand-in. */
+/** Returns the password that libpq's password file has for development. Its lines do not match the port of a replacement. */
 export function storedPassword(
   development: Development,
   { user, database }: Pick<Login, 'user' | 'database'>,
