@@ -122,8 +122,8 @@ export async function perform(
     }
     if (performance.isAbandoned) return 'retry';
     const result = performance.result();
-    if (result.outcome !== 'passed')
-      run.explainFailure(JSON.stringify(result.checks.filter(({ outcome }) => outcome !== 'passed')));
+    const failures = [...result.steps, ...result.checks].filter(({ outcome }) => outcome !== 'passed');
+    if (result.outcome !== 'passed') run.explainFailure(failures.map(({ detail }) => detail).join('\n'));
     return redactor.redact(result);
   } finally {
     await performance.close();

@@ -15,9 +15,10 @@ export class Readiness {
   #isRunning = false;
   /** Null if the check needs no watching. */
   #watch: ReadyWatch | null = null;
-  /** When the instance was started, on the clock of `performance.now`, and its variables. */
+  /** When the instance was started, on the clock of `performance.now`. */
   #startMs = 0;
-  #env: ShellPlace['env'] = {};
+  /** A reload may change the folder, but not these. */
+  #place: Omit<ShellPlace, 'cwd'> = { env: {} };
   #isEarly: Watched['isEarly'];
 
   constructor(log: LogChannel, onChanged: () => void) {
@@ -36,10 +37,10 @@ export class Readiness {
   }
 
   /** Call this when an instance has started. */
-  begin(check: ReadyCheck, { cwd, env }: ShellPlace, priors?: PriorServers, isEarly?: Watched['isEarly']): void {
+  begin(check: ReadyCheck, { cwd, ...place }: ShellPlace, priors?: PriorServers, isEarly?: Watched['isEarly']): void {
     this.#isEarly = isEarly;
     this.#startMs = performance.now();
-    this.#env = env;
+    this.#place = place;
     this.#isRunning = true;
     this.#poll(check, cwd, priors);
   }
@@ -71,7 +72,7 @@ export class Readiness {
     };
     this.#watch = new ReadyWatch(
       check,
-      { cwd, env: this.#env, listen, priors, isEarly: this.#isEarly },
+      { ...this.#place, cwd, listen, priors, isEarly: this.#isEarly },
       {
         onReady: () => {
           const afterMs = Math.round(performance.now() - this.#startMs);

@@ -27,14 +27,14 @@ net.createServer((socket) => socket.on('error', () => {}).on('data', (data) => /
 /** A refusal ends the test, so the forbidden calls come last, and the script outlasts the stop signal. */
 const callers = {
   process: ['all: sh calls.sh', 'all: { ready: finished }', null],
-  'ready check': ['', 'web: { ready: { exec: sh calls.sh, timeout: 1m } }', null],
+  'ready check': ['', 'web: { ready: { exec: sh calls.sh, timeout: 30s } }', null],
   'stop command': ['', 'web: { stop: sh calls.sh; false }', null],
   'command of test': ['', '', 'clusterctl test -- sh calls.sh'],
   step: ['', '', 'clusterctl chaos run step.yaml'],
   action: ['', '', 'clusterctl chaos run action.yaml'],
 } as const;
 
-describe.skipIf(!hasDevelopmentServers)('the rule', { timeout: 120_000 }, () => {
+describe.skipIf(!hasDevelopmentServers)('the rule', { timeout: 40_000 }, () => {
   let development: Development;
   const resources = new AsyncDisposableStack();
   const ports: Record<string, number> = {};
@@ -62,7 +62,7 @@ describe.skipIf(!hasDevelopmentServers)('the rule', { timeout: 120_000 }, () => 
 DOCKER_HOST=tcp://127.0.0.1:${ports['docker']}\nXDEBUG_CONFIG=client_port=${ports['debugger']}`,
       'clusterctl.yaml': `services: { api: { address: "localhost:${ports['shared']}", shareData: true } }\nprocesses: { ${setting} }`,
       'step.yaml': `${scenario}steps: [{ run: sh calls.sh }]`,
-      'action.yaml': `${scenario}actions: { all: { exec: sh calls.sh } }\nsteps: [{ do: all }]`,
+      'action.yaml': `${scenario}actions: { all: { exec: sh calls.sh } }\nsteps: [{ action: all }]`,
       'call.cjs': `const [port, text] = process.argv.slice(2);
 require('net').connect(port, '127.0.0.1').on('error', () => {}).on('data', (data) => process.stdout.write(data)).write(text + '\\r\\n');`,
       'calls.sh': `trap '' TERM; [ ! -e log ] || exit 0; exec > log 2>&1
@@ -72,7 +72,7 @@ ${allowed.map((name) => `both ${name} ${ports[name]}`).join('; ')}; wait
 node call.cjs ${development.redisPort} "$(printf 'AUTH "p@ss word"\\r\\nLPUSH jobs a\\r\\nQUIT')"
 redis-cli -p ${development.redisPort} -a 'p@ss word' flushall
 psql -X $DATABASE_URL -c 'insert into orders default values'
-env -u PGOPTIONS -u PGGEQO psql -X postgres://app:pw@localhost:${development.postgresPort}/shop -c 'delete from orders'
+env -u PGOPTIONS -u PGGEQO psql -X postgres://app:pw@localhost:${development.postgresPort}/shop -c 'insert into orders default values'
 ${forbidden.map((name) => `both ${name} ${ports[name]}`).join('; ')}; wait
 echo last; both store ${ports['store']}; wait`,
     };
@@ -97,7 +97,12 @@ echo last; both store ${ports['store']}; wait`,
     });
 
     it('names a closed call after a pass, also of a client that only follows a variable', async () => {
-      await using server = createServer((socket) => socket.on('error', () => {}).end('HTTP/1.1 200 OK\r\n\r\n'));
+      await using server = createServer((socket) =>
+        socket
+          .on('error', () => {})
+          .resume()
+          .end('HTTP/1.1 200 OK\r\n\r\n'),
+      );
       const [port = 0] = await freePorts(1);
       await once(server.listen(port, '127.0.0.1'), 'listening');
       const env = { CLUSTERCTL_TAP: tap, SELENIUM_URL: `http://localhost:${port}` };
@@ -112,10 +117,8 @@ echo last; both store ${ports['store']}; wait`,
       Procfile: 'task: echo $GRADLE_OPTS > seen\nweb: exec sleep 600',
       'clusterctl.yaml': 'processes: { task: { ready: finished } }',
     };
-    const command = 'cat seen; echo $GRADLE_OPTS; echo $CLUSTERCTL_STATE_DIR';
-    const [ofProcess, ofCommand, stateDir] = (await test(files, command, { GRADLE_OPTS: '-Xmx1g' })).split('\n');
-    const wanted = `-Xmx1g "-Dorg.gradle.daemon.registry.base=${stateDir}/gradle-daemons"`;
-    expect([ofProcess, ofCommand]).toEqual([wanted, wanted]);
+    const output = await test(files, 'cat seen; echo $GRADLE_OPTS', { GRADLE_OPTS: '-Xmx1g' });
+    expect(output).toMatch(/^(-Xmx1g "-Dorg.gradle.daemon.registry.base=\S+clusterctl-run-\w+\/gradle-daemons")\n\1\n/);
   });
 
   it('lets a script create and use its own PostgreSQL without the tap, and blames no sandbox for a failure', async () => {
@@ -123,9 +126,9 @@ echo last; both store ${ports['store']}; wait`,
     const files = {
       '.env': development.dotenv,
       Procfile: 'db: sh db.sh',
-      'clusterctl.yaml': 'processes: { db: { ready: { log: created } } }',
+      'clusterctl.yaml': 'processes: { db: { ready: { log: is made } } }',
       'db.sh': `set -e; chmod 777 .; ${as} initdb -A trust -U own --locale C --no-sync data
-${as} postgres -D data -p $PORT -k '' & until createdb -h 127.0.0.1 -p $PORT -U own made; do sleep 0.05; done; echo created; wait`,
+${as} postgres -D data -p $PORT -k '' & until createdb -h 127.0.0.1 -p $PORT -U own made; do sleep 0.05; done; echo it is made; wait`,
     };
     const command = `psql -XAt -p $CLUSTERCTL_PORT_DB -U own made -c 'select 42'; exit 3`;
     const output = await test(files, command, { CLUSTERCTL_TAP: 'off' });

@@ -3,7 +3,7 @@ module ClusterctlGuard
   GUARD = File.join(__dir__, 'preload.sock')
   CALLER = ENV['CLUSTERCTL_GUARD_CALLER']
 
-  # Returns the port or the path of a stand-in, or nil for a direct connection.
+  # Returns the port or the path of a replacement, or nil for a direct connection.
   def self.ask(*target)
     response = begin
       UNIXSocket.open(GUARD) { |socket| socket.write("#{[CALLER, *target].join("\t")}\n") && socket.gets&.chomp }

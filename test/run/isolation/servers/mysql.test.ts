@@ -96,12 +96,12 @@ it.for<[string, object | null]>([
 });
 
 it('gives Laravel a port, because PDO reads no variable', () => {
-  const standIn = { address: { host: '127.0.0.1', port: 9 }, socket: null };
-  expect(mysql.defaults?.variablesFor(standIn, { DB_CONNECTION: 'mysql', DB_HOST: '127.0.0.1' })).toHaveProperty(
+  const replacement = { address: { host: '127.0.0.1', port: 9 }, socket: null };
+  expect(mysql.defaults?.variablesFor(replacement, { DB_CONNECTION: 'mysql', DB_HOST: '127.0.0.1' })).toHaveProperty(
     'DB_PORT',
     '9',
   );
-  expect(mysql.defaults?.variablesFor(standIn, { DB_CONNECTION: 'pgsql' })).not.toHaveProperty('DB_PORT');
+  expect(mysql.defaults?.variablesFor(replacement, { DB_CONNECTION: 'pgsql' })).not.toHaveProperty('DB_PORT');
 });
 
 it('quotes no row in the error of a load', () => {

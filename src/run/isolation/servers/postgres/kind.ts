@@ -26,7 +26,7 @@ export const postgres: ServerKind = {
       PGGEQO,
     }),
     createsServer: /\binitdb\b/,
-    signsOfMiss: ({ port }) => [`"${guardWord}"`, `${postgresSocket('', port)}"`],
+    signsOfMiss: ({ port }) => [`"${guardWord}"`, '"geqo" requires', `${postgresSocket('', port)}"`],
     remedy:
       'remove the port and the folder of the socket from its settings, so that it takes PGHOST and PGPORT, or let it take its address from a variable',
   },
