@@ -165,7 +165,7 @@ const producers: Readonly<Record<string, string>> = {
   'interop/private-servers/differential': 'unread-settings',
   'interop/private-servers/mysql-clients': 'sandbox',
   'interop/private-servers/servers': 'empty-server shared-broker',
-  'run/isolation/private-servers': 'no-private-server closed-port',
+  'run/isolation/private-servers': 'no-private-server closed-port closed-call',
   'run/project/env-rules': 'ignored-env-text',
   'run/changes/rereading.slow': 'empty-pipe',
   'run/folder-watch/folder-watch': 'lost-folder',

@@ -38,12 +38,16 @@ export function memberCommands(
         if (command === undefined) return err(`${setting} is not set`);
         const variables = {
           ...spec.env,
+          ...(spec.checkLauncher && spec.readyEnv),
           ...ofRun,
           [processVariable]: member,
           ...addressVariables('MEMBER', spec),
           ...addressVariables('NODE', memberCalled(node).spec),
         };
-        const done = await new FaultShell(spec.cwd, variables, commands.timeoutMs).run(command, signal);
+        const done = await new FaultShell(spec.cwd, variables, commands.timeoutMs, spec.checkLauncher).run(
+          command,
+          signal,
+        );
         return done.ok ? done : err(`the command ${setting}, for ${member} at ${node}, ${done.error}`);
       } catch (error) {
         return err(messageOf(error));

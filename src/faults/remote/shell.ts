@@ -18,8 +18,8 @@ export class FaultShell {
   readonly #timeoutMs: number;
   #guard: Shell | null = null;
 
-  constructor(cwd: string, variables: ShellPlace['env'], timeoutMs: number) {
-    this.#place = { cwd, env: { ...process.env, ...variables } };
+  constructor(cwd: string, variables: ShellPlace['env'], timeoutMs: number, launcher?: ShellPlace['launcher']) {
+    this.#place = { cwd, env: { ...process.env, ...variables }, launcher };
     this.#timeoutMs = timeoutMs;
   }
 

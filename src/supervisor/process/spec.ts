@@ -20,7 +20,7 @@ export interface ProcessSpec extends CopiedSettings {
   readonly command: string;
   /** The program and arguments that start the command: see launcher.ts. Absent if the command is spawned directly. */
   readonly launcher?: readonly string[];
-  /** What starts its checks and its `stop` command in a test. It keeps them in their process group. */
+  /** What starts its checks, its `stop` command and the commands of its cluster in a test. It keeps them in their process group. */
   readonly checkLauncher?: readonly string[];
   /** A program with its first arguments that executes the command in its own place, below the launcher. */
   readonly wrapper?: readonly string[];

@@ -31,6 +31,7 @@ const callers = {
   'stop command': ['', 'web: { stop: sh calls.sh; false }', null],
   'command of test': ['', '', 'clusterctl test -- sh calls.sh'],
   step: ['', '', 'clusterctl chaos run step.yaml'],
+  probe: ['', '', 'clusterctl chaos run probe.yaml'],
   action: ['', '', 'clusterctl chaos run action.yaml'],
 } as const;
 
@@ -62,6 +63,7 @@ describe.skipIf(!hasDevelopmentServers)('the rule', { timeout: 40_000 }, () => {
 DOCKER_HOST=tcp://127.0.0.1:${ports['docker']}\nXDEBUG_CONFIG=client_port=${ports['debugger']}`,
       'clusterctl.yaml': `services: { api: { address: "localhost:${ports['shared']}", shareData: true } }\nprocesses: { ${setting} }`,
       'step.yaml': `${scenario}steps: [{ run: sh calls.sh }]`,
+      'probe.yaml': `${scenario}probes: { all: { exec: sh calls.sh, timeout: 30s } }\nsteps: [{ run: sleep 600 }]`,
       'action.yaml': `${scenario}actions: { all: { exec: sh calls.sh } }\nsteps: [{ action: all }]`,
       'call.cjs': `const [port, text] = process.argv.slice(2);
 require('net').connect(port, '127.0.0.1').on('error', () => {}).on('data', (data) => process.stdout.write(data)).write(text + '\\r\\n');`,
