@@ -579,7 +579,7 @@ describe('the source tree', () => {
     expect(sources.filter((file) => /^src\/chaos\/\w+\//.test(file) && importsOtherPhase(file))).toEqual([]);
   });
 
-  it.each(['src/chaos', 'src/chaos/runner', 'src/faults', 'src/faults/protocols'])(
+  it.each(['src/chaos', 'src/chaos/runner', 'src/faults', 'src/faults/protocols', 'src/run', 'src/run/isolation'])(
     'has no import cycles among the subfolders of %s',
     (parent) => {
       const subfoldersOf = (files: readonly string[]) => [
@@ -590,6 +590,25 @@ describe('the source tree', () => {
       expect(cyclesAmong(subfoldersOf(shipped), importedBy)).toEqual([]);
     },
   );
+
+  it('has parts of isolation that import only the parts below them', () => {
+    const parts = ['routing', 'files', 'servers', 'policy'];
+    const levelOf = (file: string) => parts.findIndex((part) => within(file, `src/run/isolation/${part}`));
+    const importsUpwards = (file: string) =>
+      neededBy(file).some((target) => within(target, 'src/run/isolation') && levelOf(target) < levelOf(file));
+    expect(filesBelow('src/run/isolation').filter(importsUpwards)).toEqual([]);
+  });
+
+  it('uses only one class of isolation elsewhere', () => {
+    const matchesIn = (files: readonly string[], pattern: RegExp) =>
+      files.flatMap((file) => readFileSync(join(root, file), 'utf8').match(pattern) ?? []);
+    const classes = matchesIn(filesBelow('src/run/isolation'), /(?<=^export class )\w+/gm);
+    const others = shipped.filter((file) => !within(file, 'src/run/isolation'));
+    const imported = matchesIn(others, /\{[^}]*\}(?= from '[^']*\/isolation\/)/g)
+      .join()
+      .split(/\W+/);
+    expect(classes.filter((name) => imported.includes(name))).toEqual(['Isolation']);
+  });
 
   it('awaits each property test, which could not fail otherwise', () => {
     const isUnawaited = (file: string) =>

@@ -84,7 +84,7 @@ export class TestTask implements RunTask {
     run.ending.addEventListener('abort', () => {
       this.#beforeShutdown = recorder.text(summaryForm);
     });
-    await run.watchDevelopment('test', process.env);
+    await run.isolation.watchDevelopment('test', process.env);
   }
 
   async begin(run: Run): Promise<number> {
@@ -132,13 +132,13 @@ export class TestTask implements RunTask {
     const outer = process.env[tagVariable] ?? '';
     const child = this.#start(
       {
-        ...run.commandEnvironment(process.env, 'test'),
+        ...run.isolation.commandEnvironment(process.env, 'test'),
         ...runVariables(supervisor.processes, this.#run.stateDir),
         ...endpoints,
         ...madeCertificatesEnv(supervisor.processes.map(({ spec }) => spec)),
         [tagVariable]: outer === '' ? tag : `${outer}/${tag}`,
       },
-      run.testGuard,
+      run.isolation.servers.commandGuard,
     );
     this.#command = child;
     const end = () => {

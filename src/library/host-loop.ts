@@ -203,7 +203,7 @@ async function becomeReady(
   { snapshot, readyWithinMs, callerEnv }: ClusterRequest,
   stateDir: string,
 ): Promise<Result<Omit<HostReady, 'qualifiers'>, ClusterErrorCode>> {
-  const replaced = run.replacedVariablesIn(callerEnv);
+  const replaced = run.isolation.replacedVariablesIn(callerEnv);
   if (replaced.length > 0) {
     report(splitTestText(replaced));
     return err('not-ready');
@@ -218,7 +218,7 @@ async function becomeReady(
     report(notRestorable(snapshot ?? '', restored.error.text));
     return err('bad-snapshot');
   }
-  await run.watchDevelopment('test', null);
+  await run.isolation.watchDevelopment('test', null);
   await run.start();
   const ready = await untilReady(run, readyWithinMs);
   await run.lookForHarm();
@@ -249,7 +249,7 @@ async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady,
     members: await membersOf(run),
     load: await firstCluster(run),
     tls,
-    variables: { ...besideRunEnv(specs, stateDir), ...run.callerEnvironment() },
+    variables: { ...besideRunEnv(specs, stateDir), ...run.isolation.callerEnvironment() },
   };
 }
 

@@ -18,10 +18,7 @@ import { Etcds } from './etcd/etcds.ts';
 import { plannedParticipants } from './faults/inventory.ts';
 import type { OpenRelay } from './faults/open-relay.ts';
 import { openTracers } from './faults/open-tracers.ts';
-import { PrivateFiles } from './isolation/files/private-files.ts';
-import { PrivateServers } from './isolation/private-servers.ts';
-import { MovedPorts } from './isolation/routing/moved-ports.ts';
-import { SharingCheck } from './isolation/sharing-check.ts';
+import { Isolation } from './isolation/isolation.ts';
 import type { RunResources } from './processes/process-specs.ts';
 import { programsFolder } from './programs/programs.ts';
 import type { RunPlan } from './project/plan.ts';
@@ -59,9 +56,6 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     return links;
   }
   const { relay = null, tap = null } = links.value ?? {};
-  const members = remote.value?.members.map(({ spec }) => remoteParticipant(spec)) ?? [];
-  const privateServers = await PrivateServers.open(plan, { tap, relay, remote: members }, report);
-  proxy.judgeCall = privateServers.judgeCall;
   // In a run for a program, a member may be changed to the bundled etcd later.
   const admin = etcds.haveBundled || options.isIsolated ? adminFolder(report) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, proxy);
@@ -72,12 +66,13 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
   if (proxyWarning !== null) report(qualifier('http-proxy', proxyWarning));
   const ports = new Set<number>();
   const services = new ServiceMonitor();
-  const sharing = new SharingCheck(options, admin?.path ?? null, services, report);
-  const privateFiles = new PrivateFiles(options, report);
-  const movedPorts = new MovedPorts(report);
+  const members = remote.value?.members.map(({ spec }) => remoteParticipant(spec)) ?? [];
+  const requestFolder = admin?.path ?? null;
+  const isolation = await Isolation.open(plan, { tap, relay, remote: members, requestFolder, services }, report);
+  proxy.judgeCall = isolation.servers.judgeCall;
   return ok({
     stateFolder: new StateFolder(options, report),
-    sharing,
+    isolation,
     etcds,
     admin,
     proxy,
@@ -89,13 +84,9 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     remote: remote.value,
     ports,
     services,
-    privateServers,
-    privateFiles,
-    movedPorts,
     close: async () => {
-      sharing.close();
       services.close();
-      await Promise.all([privateServers.close(), privateFiles.close(), movedPorts.close()]);
+      await isolation.close();
       await remote.value?.close();
       await within(proxy.close(), closeTimeoutMs);
       links.value?.close();
@@ -124,7 +115,7 @@ async function relayOf(
 ): Promise<Result<OpenRelay | null, string>> {
   const { links, plannedFaults } = plan.options;
   const relays = links || plannedFaults.some((command) => usesRelay(command, plannedParticipants(plan, etcds)));
-  const guards = PrivateServers.guards(plan);
+  const guards = Isolation.guards(plan);
   return relays || guards
     ? (await import('./faults/open-relay.ts')).openRelay(proxy, { relays, guards }, report)
     : ok(null);

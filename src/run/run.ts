@@ -30,7 +30,6 @@ import { LogMux, type UnfinishedLine } from '../supervisor/output/log-mux.ts';
 import { runEventRecord } from '../supervisor/output/ndjson-format.ts';
 import type { Output } from '../supervisor/output/output.ts';
 import { observedCaller, type Participant, remoteParticipant } from '../supervisor/participant.ts';
-import type { CommandGuard } from '../supervisor/process/launcher.ts';
 import type { Exit, Signal } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -49,10 +48,8 @@ import { explainRemovals } from './etcd/removed-members.ts';
 import { platformWith, terminals } from './faults/features.ts';
 import { FolderWatch } from './folder-watch/folder-watch.ts';
 import type { HarmGuard } from './harm-guard.ts';
-import { sharesAllData } from './isolation/policy/consent.ts';
-import { CallWatch } from './isolation/routing/call-watch.ts';
+import type { Isolation } from './isolation/isolation.ts';
 import type { Redirects } from './isolation/routing/redirects.ts';
-import { callerEnv, commandEnv } from './isolation/routing/test-env.ts';
 import { openHistory } from './logs/history.ts';
 import { RunLogs } from './logs/run-logs.ts';
 import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
@@ -94,8 +91,7 @@ export class Run {
   onWaited: (request: WaitedRequest) => void = () => {};
   /** Is awaited before each fault command that comes through the control socket. */
   beforeFaultCommand: (command: FaultCommand) => Promise<void> = async () => {};
-  /** Notices calls to the development copies of a test's entries, once `watchDevelopment` has been called. */
-  readonly calls: CallWatch;
+  readonly isolation: Isolation;
   /** Tells the user. Unlike the host's own `report`, this function ends a test at a harmful blocker. */
   readonly report: Report;
   readonly #plan: RunPlan;
@@ -134,6 +130,7 @@ export class Run {
     this.#plan = plan;
     this.report = report;
     this.#resources = resources;
+    this.isolation = resources.isolation;
     this.#source = resolvedSource(sourceOf(options));
     const processes = () => this.supervisor.processes;
     const { stateFolder, etcds } = resources;
@@ -191,32 +188,25 @@ export class Run {
         mayStart: () => this.#mayStart(),
         folders: this.folders,
         admitsRequest: (process, request) =>
-          resources.sharing.admitsRequest(process, request, this.supervisor.processes),
+          this.isolation.sharing.admitsRequest(process, request, this.supervisor.processes),
         changed: () => this.#changed(),
         // Nothing else would ever heal a cluster that runs elsewhere, so healing gets all the time that it needs.
         ending: () => (remote === null ? healBeforeEnd(this.faults) : this.faults.close()),
       },
     );
-    resources.sharing.onRefused = (reason) => this.#refuse(reason);
     guard.onHarm = (reason) => this.#refuse(reason);
-    this.calls = new CallWatch(resources.sharing.copies, {
-      processes: () => this.supervisor.processes,
-      services: () => resources.services.declared,
-      router: resources.privateServers,
-      calls: async () => [...(await this.#tappedCalls()), ...(await openCalls(this.supervisor.processes))],
-    });
     if (resources.tap?.folder) this.supervisor.ownFolders([resources.tap.folder]);
     const publishing = new SerialQueue();
-    resources.privateServers.attach({
-      processes: () => this.supervisor.processes,
+    this.isolation.attach({
+      processes,
       participants: () => this.participants,
-      copyText: (caller, port) => this.calls.copyText(caller, port),
+      calls: async () => [...(await this.#tappedCalls()), ...(await openCalls(this.supervisor.processes))],
       publishServices: () => publishing.run(() => publishServices(resources)),
       ownFolder: (folder) => this.supervisor.ownFolders([folder]),
+      listen: (onOutput) => this.listen(onOutput, this.ending),
+      refuse: (reason) => this.#refuse(reason),
+      isRefused: () => this.refusal !== null,
     });
-    resources.privateFiles.attach((folder) => this.supervisor.ownFolders([folder]));
-    if (resources.privateServers.needsWatch)
-      this.listen((name, block) => resources.privateServers.readOutput(name, block), this.ending);
     resources.services.onChanged = () => this.#servicesChanged();
     this.supervisor.servicesChanged(resources.services.facts);
     this.observer.watch(() => this.supervisor.processes);
@@ -320,28 +310,24 @@ export class Run {
 
   /** The addresses of development that the test has replaced. */
   get redirects(): Pick<Redirects, 'moves' | 'socketMoves'> {
-    return this.#resources.privateServers.redirects;
+    return this.isolation.servers.redirects;
   }
 
   /** Whether a client of the test waits for its private server or for a copy of a database. */
   get awaitsCopy(): boolean {
-    return this.#resources.privateServers.isAwaited;
+    return this.isolation.servers.isAwaited;
   }
 
   /** The launcher of a command beside the processes. Undefined unless the tap or the sandbox must keep it from an outside store. */
   get commandLauncher(): readonly string[] | undefined {
-    return this.testGuard.launcher ?? this.testGuard.sandbox;
-  }
-
-  /** The same for the command of `test`, whose pid is that of the sandbox, but not that of the tap's launcher. */
-  get testGuard(): CommandGuard {
-    return this.#resources.privateServers.commandGuard;
+    const { launcher, sandbox } = this.isolation.servers.commandGuard;
+    return launcher ?? sandbox;
   }
 
   /** Call this when a test has failed. If no fault came before, says how its servers differ from those of development. `failure` is what is known of the failed commands. */
   explainFailure(failure = ''): void {
     if (this.#hasHadFault || this.refusal !== null) return;
-    for (const hint of this.#resources.privateServers.failureHints(failure)) this.reportOnce(hint);
+    for (const hint of this.isolation.servers.failureHints(failure)) this.reportOnce(hint);
   }
 
   /** Resolves to the connections to servers outside the run that the tap has seen. */
@@ -350,28 +336,14 @@ export class Run {
     return tapped?.ok ? tapped.value.filter(({ caller }) => caller !== observedCaller) : [];
   }
 
-  /**
-   * Call this in a test. The test is refused if it reaches the development copy of one of its entries. No consent to shared data
-   * lets a scenario go on, because its faults would miss that server. `env` is the environment of the test's commands; null leaves out the hints.
-   */
-  async watchDevelopment(kind: 'scenario' | 'test', env: EnvironmentVariables | null): Promise<void> {
-    const { sharing } = this.#resources;
-    await sharing.advise(env);
-    if (kind === 'scenario' || !sharesAllData())
-      await this.calls.begin((text) => sharing.reportOnce(qualifier('reaches-development', text)));
-  }
-
   /** Call this before the first step or command of a test, and after the last. Refuses a test that uses what is not its own. */
-  async lookForHarm(): Promise<void> {
-    await this.calls.look();
-    if (this.refusal === null) await this.#resources.privateFiles.look(this.supervisor.processes, this.ending);
-    if (this.refusal === null)
-      await this.#resources.sharing.lookForDatabases(this.supervisor.processes, this.copiedPaths);
+  lookForHarm(): Promise<void> {
+    return this.isolation.lookForHarm(this.ending);
   }
 
   /** Reports a qualifier, unless the run has reported the same text. */
   reportOnce(item: Qualifier): void {
-    this.#resources.sharing.reportOnce(item);
+    this.isolation.sharing.reportOnce(item);
   }
 
   /** Adds a warning or hint that the user has been shown to the log history, and to the dashboard. */
@@ -512,42 +484,10 @@ export class Run {
     const { path } = this.#resources.etcds.usual;
     const ofRun = { ...this.remote?.variables, PATH: path, ...variables };
     // Without a Procfile, the files of the project apply only to the members.
-    if (options.procfile === null) return this.commandEnvironment({ ...process.env, ...ofRun });
+    if (options.procfile === null) return this.isolation.commandEnvironment({ ...process.env, ...ofRun });
     const base = { ...environment, ...ofRun };
     const settings = settingsEnv(config.defaults, base);
-    return this.commandEnvironment({ ...base, ...filledIn(settings, base), ...variables });
-  }
-
-  /** Returns `env`, changed so that etcdctl, clusterctl and the clients of private servers reach this run, which is a test. */
-  commandEnvironment(env: EnvironmentVariables, role: 'test' | 'step' = 'step'): EnvironmentVariables {
-    const specs = this.supervisor.processes.map(({ spec }) => spec);
-    const { sharing, privateServers, privateFiles } = this.#resources;
-    const led = { ...env, ...privateServers.variablesFor(env, role) };
-    return commandEnv({ ...led, ...privateFiles.variablesFor(led) }, specs, this.#plan, sharing);
-  }
-
-  /** Returns the variables that do the same for the programs that a user of the library starts. */
-  callerEnvironment(): Readonly<Record<string, string>> {
-    const specs = this.supervisor.processes.map(({ spec }) => spec);
-    const { sharing, privateServers, privateFiles } = this.#resources;
-    return {
-      ...privateServers.variablesFor(process.env, 'library'),
-      ...privateFiles.variablesFor(process.env),
-      ...callerEnv(specs, this.#plan, sharing),
-    };
-  }
-
-  /** Returns the names of the variables in `env` that name a server or a file of which the test has its own. */
-  replacedVariablesIn(env: EnvironmentVariables): readonly string[] {
-    const { privateServers, privateFiles } = this.#resources;
-    return Object.keys({ ...privateServers.replacedIn(env), ...privateFiles.movedIn(env, process.cwd()) }).filter(
-      (name) => env[name] !== undefined,
-    );
-  }
-
-  /** The real paths of development's files and folders of which the test has copies. */
-  get copiedPaths(): readonly string[] {
-    return this.#resources.privateFiles.originals;
+    return this.isolation.commandEnvironment({ ...base, ...filledIn(settings, base), ...variables });
   }
 
   /** Calls `listener` whenever a process exits. The process's state is then still `running`, unless the process was being stopped. */
@@ -587,7 +527,7 @@ export class Run {
     for (const fault of this.remote?.faults.unhealed ?? []) this.report(fault);
     if (this.faults.absentMembers.length > 0) this.#warnOfMissingMembers();
     clearInterval(this.#reconciling);
-    await this.calls.close();
+    await this.isolation.calls.close();
     await (await this.#opening)?.close();
     this.#logs.endObserving();
     this.observer.close();
@@ -668,7 +608,7 @@ export class Run {
 
   /** A migration that waits for a member must not start before the member's folders have been checked. */
   #mayStart(): boolean {
-    this.#resources.sharing.observe(this.supervisor.processes);
+    this.isolation.sharing.observe(this.supervisor.processes);
     return this.refusal === null;
   }
 
@@ -692,7 +632,7 @@ export class Run {
   #reconcile(): void {
     this.#control?.reconcile();
     if (this.#resources.admin?.restore() === true) this.faults.rewriteOrders();
-    this.#resources.sharing.observe(this.supervisor.processes);
+    this.isolation.sharing.observe(this.supervisor.processes);
     this.folders.poll();
     this.#logs.reconcile();
   }

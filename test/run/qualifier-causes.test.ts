@@ -127,7 +127,7 @@ it('the processes and the command of a test send no local request to a proxy, an
   vi.stubEnv('NO_PROXY', 'example.com');
   const run = await opened();
   const hosts = 'example.com,localhost,127.0.0.1';
-  for (const env of [run.supervisor.processes[0]?.spec.env, run.commandEnvironment(process.env)])
+  for (const env of [run.supervisor.processes[0]?.spec.env, run.isolation.commandEnvironment(process.env)])
     expect(env).toMatchObject({ no_proxy: hosts, NO_PROXY: hosts, npm_config_update_notifier: 'false' });
 });
 
@@ -219,7 +219,7 @@ it('replaced-endpoints and default-port: the shell or a server outside the test 
   write({ Procfile: etcd });
   vi.spyOn(bind, 'answers').mockImplementation(async (_, asked) => asked === defaultPort);
   vi.stubEnv('ETCDCTL_ENDPOINTS', `127.0.0.1:${otherPort}`);
-  await (await opened()).watchDevelopment('test', {});
+  await (await opened()).isolation.watchDevelopment('test', {});
   expect(codes).toEqual(['replaced-endpoints', 'default-port']);
 });
 

@@ -195,7 +195,7 @@ class ScenarioRun {
       lost: () => this.#crashes.lost,
       scenario: request.scenario,
       failsFast: request.failsFast ?? false,
-      calls: run.calls,
+      calls: run.isolation.calls,
       qualify(code, text, line, level) {
         const place = line === undefined ? null : line === 0 ? request.file : `${request.file}:${line}`;
         const item = qualifier(code, text, place);
@@ -268,7 +268,7 @@ class ScenarioRun {
       const { processes } = this.#run.supervisor;
       const sharingData = processes.flatMap(({ spec }) => (spec.shareData === true ? spec.name : []));
       const developmentServers = processes.flatMap(({ spec }) => (keepsNoConnection(spec.command) ? spec.name : []));
-      const { copiedPaths } = this.#run;
+      const { copiedPaths } = this.#run.isolation;
       const containerData = isBaseline ? await containerDataOf(this.#run, this.#stateDir) : [];
       this.#topology = {
         ...topologyOf(this.#run),
@@ -304,7 +304,7 @@ class ScenarioRun {
 
   async #beforeFault(): Promise<string | null> {
     await this.#untilStarted();
-    await this.#run.calls.look();
+    await this.#run.isolation.calls.look();
     this.#sizesBeforeFault ??= this.#logs.sizes();
     // A fault during another fault is meant to meet a disturbed application.
     return this.#run.faults.faults().length > 0 ? null : (this.#etcdWaits?.beforeFault() ?? null);
@@ -354,7 +354,7 @@ class ScenarioRun {
   }
 
   async #startAndRun(): Promise<void> {
-    await this.#run.watchDevelopment('scenario', this.#run.sharedEnvironment({}));
+    await this.#run.isolation.watchDevelopment('scenario', this.#run.sharedEnvironment({}));
     if (!this.#probes.areAdmitted()) return this.#check(inconclusive('start', 'the test was refused'));
     await this.#actions.prepare(this.#request.redactor);
     if (this.#followsEtcd) await this.#run.relay?.calls.followEtcdClients([...this.#context.members.keys()]);
@@ -373,7 +373,7 @@ class ScenarioRun {
     this.#etcdWaits = new EtcdWaits(this.#request.scenario.awaitEtcd, this.#context, () => this.#etcdUses());
     const unfollow = this.#run.observer.follow((event) => {
       if (event.type !== 'fault-injected') return;
-      for (const message of this.#run.calls.addressedAmong(event.fault.targets))
+      for (const message of this.#run.isolation.calls.addressedAmong(event.fault.targets))
         this.#run.reportOnce(qualifier('reaches-development', message));
     });
     const idleCuts = await findIdleCuts(this.#context, () => this.#runSteps()).finally(unfollow);

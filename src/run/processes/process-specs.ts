@@ -33,11 +33,7 @@ import { asObject } from '../etcd/in-process.ts';
 import { etcdOptionOf } from '../etcd/process-endpoint.ts';
 import { plannedParticipant } from '../faults/inventory.ts';
 import type { OpenTap } from '../faults/open-relay.ts';
-import type { PrivateFiles } from '../isolation/files/private-files.ts';
-import type { PrivateServers } from '../isolation/private-servers.ts';
-import type { MovedPorts } from '../isolation/routing/moved-ports.ts';
-import { bypassesCluster, withTestEnv } from '../isolation/routing/test-env.ts';
-import type { SharingCheck } from '../isolation/sharing-check.ts';
+import type { Isolation } from '../isolation/isolation.ts';
 import type { RunOptions } from '../options.ts';
 import { applicationProcess } from '../project/application.ts';
 import { isolatedData } from '../project/isolated.ts';
@@ -82,10 +78,7 @@ export interface RunResources {
   /** Null unless the cluster runs elsewhere. */
   readonly remote: RemoteCluster | null;
   readonly services: ServiceMonitor;
-  readonly privateServers: PrivateServers;
-  readonly privateFiles: PrivateFiles;
-  readonly movedPorts: MovedPorts;
-  readonly sharing: SharingCheck;
+  readonly isolation: Isolation;
   /** The ports that this process may have claimed for the run. */
   readonly ports: Set<number>;
 }
@@ -97,12 +90,12 @@ export async function prepare(
   resources: RunResources,
 ): Promise<Result<readonly Prepared[], string>> {
   const { options, planned } = plan;
-  const { stateFolder, privateServers, movedPorts } = resources;
-  const specs = await movedPorts.move(keepPorts(before, planned.specs), plan);
-  const starting = specs.filter((spec) => !before.some((running) => running.name === spec.name));
-  const provided = await privateServers.provide(plan, movedPorts.moves);
+  const { stateFolder, isolation } = resources;
+  const provided = await isolation.provide(plan, keepPorts(before, planned.specs));
   if (!provided.ok) return provided;
-  const services = privateServers.services(true);
+  const specs = provided.value;
+  const starting = specs.filter((spec) => !before.some((running) => running.name === spec.name));
+  const services = isolation.servers.services(true);
   const stateDir = stateFolder.path;
   if (before.length > 0 && stateFolder.isIncomplete) stateFolder.restore();
   const clusters = await clustersFor(options, specs, starting, resources);
@@ -143,7 +136,7 @@ export async function prepare(
   if (options.fsync === false && all.every(({ endpoint }) => endpoint === null))
     return err('fsync can be turned off only for etcd, and none runs here: leave it on, or add members');
   const inherited = process.env[endpointsVariable];
-  const ofCopies = await privateServers.refusalOfCopies(all, resources.sharing.copies);
+  const ofCopies = await isolation.servers.refusalOfCopies(all, isolation.sharing.copies);
   if (ofCopies !== null) return err(ofCopies);
   const added = neighbourEnv(all, inherited);
   const ports = portVariables(all);
@@ -165,7 +158,7 @@ export async function prepare(
     const ofEntry = rest.endpoint === null ? templates : processSettings(spec, plan.config, options).own.env;
     const unset = unsetVariables(spec.command, Object.fromEntries(own.filter(([name]) => name in ofEntry)), env);
     const filled = { ...rest, env: { ...env, ...filledIn(templates, env) } };
-    const led = await privateServers.lead(filled, spec.name === planned.application?.name);
+    const led = await isolation.servers.lead(filled, spec.name === planned.application?.name);
     return { spec, process: await withRelayedServices(led, services, resources.relay), unset };
   };
   const isTestOfEtcd = options.isIsolated && all.some(({ endpoint }) => endpoint !== null);
@@ -173,55 +166,22 @@ export async function prepare(
     const done = await completed(one);
     // A scenario's application reads no env file: its value is from the run, or from its own `env`.
     const isShared = one.spec.name !== planned.application?.name && one.process.env[endpointsVariable] !== inherited;
-    if (!isTestOfEtcd || !isShared) return done;
-    await resources.sharing.probeDefaultPort();
-    if (!bypassesCluster(done.process, one.spec, all, plan, resources.sharing)) return done;
+    if (!isTestOfEtcd || !isShared || !(await isolation.bypassesCluster(done, all, plan))) return done;
     return completed({
       ...one,
       process: { ...one.process, env: { ...one.process.env, [endpointsVariable]: inherited } },
     });
   };
   await publishServices(resources);
-  return admitted(await Promise.all(prepared.map(withOwnCluster)), starting, plan, resources);
+  return isolation.admit(await Promise.all(prepared.map(withOwnCluster)), starting, plan);
 }
 
 /** Tells the monitor and the relay the current services. The relay must also know the private servers that nobody has used yet. */
-export async function publishServices({ services, relay, privateServers }: RunResources): Promise<void> {
+export async function publishServices({ services, relay, isolation }: RunResources): Promise<void> {
   await Promise.all([
-    services.watch(privateServers.services(true)),
-    relay?.setServices(privateServers.services(false)),
+    services.watch(isolation.servers.services(true)),
+    relay?.setServices(isolation.servers.services(false)),
   ]);
-}
-
-/** Resolves to the processes with the variables of a test, or to everything that the test must not share. */
-async function admitted(
-  planned: readonly Prepared[],
-  starting: readonly Spec[],
-  plan: RunPlan,
-  { sharing, privateServers, privateFiles, movedPorts }: RunResources,
-): Promise<Result<readonly Prepared[], string>> {
-  await privateFiles.provide(
-    planned.map(({ process }) => process),
-    plan,
-    privateServers.copiesRows,
-  );
-  const prepared = planned.map((one) => ({ ...one, process: movedPorts.lead(privateFiles.lead(one.process)) }));
-  const all = prepared.map(({ process }) => process);
-  await movedPorts.reportUnmoved(
-    all.filter((_, at) => starting.some((spec) => spec === prepared[at]?.spec)),
-    plan,
-    sharing.copies,
-  );
-  const accepted: Prepared[] = [];
-  const refusals: string[] = [];
-  await sharing.survey(all);
-  for (const one of prepared) {
-    const inTest = withTestEnv(one.process, one.spec, all, plan, sharing);
-    const process = await sharing.admit(inTest, starting.includes(one.spec));
-    if (process.ok) accepted.push({ ...one, process: process.value });
-    else refusals.push(process.error);
-  }
-  return refusals.length === 0 ? ok(accepted) : err(refusals.join('\n'));
 }
 
 function templatesOf(

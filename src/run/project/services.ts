@@ -21,8 +21,8 @@ import {
   type Service,
   unsetServiceMessages,
 } from '../../supervisor/services/service.ts';
-import { faultedServices } from '../isolation/servers/implicit-services.ts';
 import type { Refusal, Report } from '../report.ts';
+import { faultedServices } from './implicit-services.ts';
 import { processSettings, settingsEnv } from './process-settings.ts';
 import { configFile, withEnvRules } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';

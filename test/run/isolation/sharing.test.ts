@@ -245,7 +245,7 @@ describe.each<[string, () => RunOptions]>([
       const value = envOf(run, 'db')?.['DB'] ?? '';
       const [, copy = ''] = /^sqlite:\/{3}(\/.*clusterctl-run-.*)\?timeout=5$/.exec(value) ?? [];
       expect([readFileSync(copy, 'utf8'), printed]).toEqual([content, 'the test gets a copy of store\n']);
-      expect([envOf(run, 'web')?.['DB'], run?.commandEnvironment({})['DB']]).toEqual([value, value]);
+      expect([envOf(run, 'web')?.['DB'], run?.isolation.commandEnvironment({})['DB']]).toEqual([value, value]);
     });
 
     it.for([
@@ -376,7 +376,7 @@ describe.each<[string, () => RunOptions]>([
       const run = await openTest({ application: { command: 'true', cwd: root, env: {}, hasPort: false, ready: null } });
       const members = run?.supervisor.processes.flatMap(({ spec }) => spec.endpoint?.url ?? []) ?? [];
       const ofCommand =
-        (entryPoint === 'test' ? run?.commandEnvironment(process.env) : run?.sharedEnvironment({})) ?? {};
+        (entryPoint === 'test' ? run?.isolation.commandEnvironment(process.env) : run?.sharedEnvironment({})) ?? {};
 
       expect(members).toHaveLength(2);
       for (const env of [envOf(run, 'web'), envOf(run, 'app'), ofCommand]) expect(reached(env)).toBe(members.join());
@@ -404,7 +404,7 @@ describe.each<[string, () => RunOptions]>([
       });
       const run = await openTest();
 
-      for (const env of [envOf(run, 'web'), run?.commandEnvironment(process.env)])
+      for (const env of [envOf(run, 'web'), run?.isolation.commandEnvironment(process.env)])
         expect(reached(env)).toBe(`http://127.0.0.1:${a},http://127.0.0.1:${c}`);
       expect(envOf(run, 'web')?.['CLUSTERCTL_ENDPOINTS']?.split(',')).toHaveLength(3);
     });

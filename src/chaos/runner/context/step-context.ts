@@ -10,7 +10,7 @@ import type { ShellPlace } from '../../../base/shell.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
 import { besideRunEnv, withVariables } from '../../../run/addresses/variables.ts';
 import { relayedCommand } from '../../../run/faults/command-route.ts';
-import type { CallWatch } from '../../../run/isolation/routing/call-watch.ts';
+import type { Isolation } from '../../../run/isolation/isolation.ts';
 import { followingEndpoints } from '../../../run/isolation/routing/etcdctl-env.ts';
 import type { Run } from '../../../run/run.ts';
 import { isMember, type Observation } from '../../../supervisor/observe/model.ts';
@@ -54,7 +54,7 @@ export interface StepContextOptions {
   /** Returns the processes that have crashed for good. */
   readonly lost?: () => readonly string[];
   /** Keeps checks from the servers of development. Without the watch, all checks are attempted. */
-  readonly calls?: CallWatch;
+  readonly calls?: Isolation['calls'];
   /**
    * Adds a qualifier to the run, and shows the qualifier at once. `line` is the line of the qualifier's cause in the
    * scenario, or 0 for all steps. The default of `level` is that of the code.

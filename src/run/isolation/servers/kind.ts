@@ -3,12 +3,13 @@ import type { Socket } from 'node:net';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Result } from '../../../base/result.ts';
 import type { Address } from '../../../supervisor/participant.ts';
+import type { privateSchemes } from '../../project/implicit-services.ts';
 import type { ServerProcess, ServerTemplate } from './server-process.ts';
 
 /** The part of a kind that every test needs. Pure. */
 export interface ServerKind {
   /** The first scheme of its row in the table of stores. */
-  readonly scheme: string;
+  readonly scheme: (typeof privateSchemes)[number];
   /** The names of its products. */
   readonly titles: readonly string[];
   /** A request that changes nothing, and the beginning of the response in Latin-1. The request is empty if the server speaks first. */
