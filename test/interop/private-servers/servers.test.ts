@@ -82,7 +82,7 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     expect(await test(withOptions, 'true', off)).toMatch(/its login has failed.*exit 1$/s);
     const unguarded = {
       ...files(''),
-      'web.sh': `env -u PGOPTIONS -u PGDATESTYLE psql -X ${url}/shop -c 'select pg_sleep(600)'`,
+      'web.sh': `env -u PGOPTIONS -u PGGEQO psql -X ${url}/shop -c 'select pg_sleep(600)'`,
     };
     const output = await test(unguarded, 'echo ran', off);
     expect(output).toMatch(/task has reached localhost:\d+ \(DATABASE_URL\).*reaches-development[\s\S]*exit 1$/s);
