@@ -38,7 +38,12 @@ export async function buildPrograms(node, work) {
 
 /** Writes the executable, and throws unless it runs a cluster. `dist` comes from `buildPrograms`. */
 export async function writeExecutable(file, { node, dist, work }) {
-  const assets = [...filesBelow(dist, 'dist'), ...filesBelow(join(root, 'examples', 'chaos'), 'examples/chaos')];
+  // The report of a search quotes sections of the reference.
+  const assets = [
+    ...filesBelow(dist, 'dist'),
+    ...filesBelow(join(root, 'examples', 'chaos'), 'examples/chaos'),
+    ...filesBelow(join(root, 'docs', 'reference'), 'docs/reference'),
+  ];
   const needed = assets.filter(([key]) => !leftOut.test(key));
   const terminals = filesBelow(join(root, 'node_modules', '@lydell'), 'node_modules/@lydell');
   const trial = (...words) => run(file, words, { cwd: work, timeout: trialMs });

@@ -13,7 +13,6 @@ import { databaseKind } from './phases/databases/kind.ts';
 import { faultKind } from './phases/faults/kind.ts';
 import { powerKind } from './phases/power/kind.ts';
 import { raceKind } from './phases/races/kind.ts';
-import { comparisonLines } from './result/write-comparison.ts';
 import { exceptionsOf } from './search/cause.ts';
 import { Deadline } from './search/deadline.ts';
 import { type EngineListener, SearchEngine } from './search/engine.ts';
@@ -22,14 +21,13 @@ import type { Ran } from './search/lab.ts';
 import { awaitedCallers, breaksGuarantee, learn, protectData, runInTurn } from './search/learn.ts';
 import type { Phase } from './search/phase.ts';
 import { ProcessLab, unwrittenFlags } from './search/process-lab.ts';
+import { beforeTrials } from './search/progress.ts';
 import { gapsOf, reachBlockers, reachOf, sharedServers, unusedServices } from './search/reach.ts';
-import { detailLines, updateLines } from './search/report.ts';
-import { type Exploration, learnedText, qualifierFields } from './search/result.ts';
+import { type Exploration, learnedText, noExtent, qualifierFields } from './search/result.ts';
 import { SavedFindings } from './search/saved-findings.ts';
 import type { PhaseKind, Search, SearchRequest } from './search/search.ts';
 import { TrialSelection, triesOnlyCalls } from './search/selection.ts';
 import { projectOf, type Subject } from './search/subject.ts';
-import { sightingText } from './search/symptom.ts';
 import { noTotals } from './search/totals.ts';
 import { removeScenario, writeFinding } from './search/write.ts';
 import { testsOnlyRaft } from './tested-clusters.ts';
@@ -38,7 +36,7 @@ import { groupsOf } from './topology.ts';
 /** Among equals, the first phase has the first job. */
 const kinds: readonly PhaseKind[] = [databaseKind, raceKind, callKind, powerKind, faultKind];
 
-const otherFaultsText = 'Kills, pauses and slow or cut links were not tried';
+const otherFaultsText = 'Faults that last for seconds, such as a stopped process or a slow or cut link, were not tried';
 
 /** The error has the problems in the key `explore`, which only a first run reveals. */
 export async function runSearch(request: SearchRequest): Promise<Result<Redacted<Exploration>, readonly Complaint[]>> {
@@ -48,7 +46,7 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
   const deadline = new Deadline(historyClock, request.forMs, request.interrupted);
   try {
     const lab = new ProcessLab(request, deadline);
-    listener.watch(() => 'a run without faults');
+    showProgress(request, deadline, () => beforeTrials('a run without faults'));
     const baseline = await learn(subject, lab);
     const topology = baseline?.result.topology;
     const isFinding =
@@ -96,7 +94,8 @@ async function runEngine(search: Search): Promise<Exploration> {
   const isOfRaft = testsOnlyRaft(request.subject.scenario, search.topology);
   const later = request.forMs > 0 && isOfRaft ? kinds.filter(({ survey }) => survey !== undefined) : [];
   const first = kinds.filter((kind) => !later.includes(kind));
-  for (const { survey } of first) if (survey !== undefined) request.listener.watch(() => survey);
+  for (const { survey } of first)
+    if (survey !== undefined) showProgress(request, search.deadline, () => beforeTrials(survey));
   const phases = await phasesOf(first);
   // Scenarios are written from the lab's subject, which has the checks that the first run has added for a cluster.
   const saved = new SavedFindings(request.out, search.lab.subject);
@@ -111,7 +110,7 @@ async function runEngine(search: Search): Promise<Exploration> {
     jobLimit: search.lab.slots,
     listener: listenerOf(search, saved),
   });
-  request.listener.watch(() => engine.status());
+  showProgress(request, search.deadline, () => engine.progress());
   await (request.forMs === 0
     ? engine.plan()
     : engine.search(baseline.result.outcome === 'passed' ? undefined : baseline));
@@ -150,6 +149,14 @@ async function runEngine(search: Search): Promise<Exploration> {
     scenarios: [...start.scenarios, ...verdict.scenarios],
     ...(sweeps.length > 0 && { actions: sweeps.flatMap(({ sequence }) => sequence ?? []) }),
   };
+}
+
+function showProgress(
+  { listener, redactor }: SearchRequest,
+  deadline: Deadline,
+  progress: SearchEngine['progress'],
+): void {
+  listener.watch(() => redactor.redact({ ...progress(), elapsedMs: deadline.elapsedMs(), leftMs: deadline.leftMs() }));
 }
 
 function otherFaultsAdvice({ isFromFlags }: Subject): string {
@@ -191,27 +198,10 @@ function listenerOf(
         previous,
         knownFile: saved.fileOf(failure, phase),
       }),
-    sighted(draft, failure, { type, wording }) {
-      const faults = wording.faultsOf?.(failure) ?? wording.describe(failure.trial).faults;
-      if (type === 'batch')
-        return note(`! seen once, repeating: ${sightingText(failure.symptom, faults)}  ${draft.file}`);
-      // These repetitions run one after the other, so the user gets the cause first.
-      const details = draft.writes
-        ? comparisonLines(draft.writes)
-            .slice(1)
-            .map((line) => `  ${line}`)
-        : draft.race
-          ? []
-          : detailLines(draft);
-      note([`! seen once, repeating: ${faults}  ${draft.file}`, ...details].join('\n'));
-    },
-    found(finding, shown) {
-      if (shown === undefined) request.listener.found(request.redactor.redact(finding));
-      else for (const line of updateLines(finding, shown)) note(line);
-    },
+    found: (finding) => request.listener.found(request.redactor.redact(finding)),
     withdraw(finding, reason) {
       removeScenario(finding);
-      if (!finding.isKnown) note(`removed ${finding.file}: ${reason}`);
+      request.listener.withdrawn(request.redactor.redact(finding), reason);
     },
     recall: (failure, phase, replay) => saved.replay(failure, phase, replay),
   };
@@ -228,7 +218,7 @@ function startOf(first: Ran | null, { subject, seed, policy, command }: SearchRe
     flags: unwrittenFlags(subject),
     project: projectOf(subject),
     seed,
-    extent: { planned: 0, tried: 0, essential: 0, essentialTried: 0 },
+    extent: noExtent,
     ...qualifierFields(underPolicy([...(subject.qualifiers ?? []), ...lab.qualifiers], policy)),
     findings: [],
     trials: [],

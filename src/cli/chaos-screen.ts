@@ -6,11 +6,18 @@ import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { rowOf } from '../base/qualifier.ts';
 import type { Redacted } from '../base/redactor.ts';
-import { causeNotes, causesOf, earliest, outputTitle, rerunCommand } from '../chaos/evidence/causes.ts';
+import { causeNotes, causesOf, earliest, outputTitle, rerunCommand, shownName } from '../chaos/evidence/causes.ts';
 import { failureStory, storyLines, tellingOutput } from '../chaos/evidence/failure-story.ts';
+import { clockText } from '../chaos/evidence/time-scale.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import { drawingLines } from '../chaos/result/race.ts';
-import type { CheckResult, Outcome, ScenarioResult, StepResult } from '../chaos/result/result.ts';
+import {
+  type CheckResult,
+  type Outcome,
+  type ScenarioResult,
+  type StepResult,
+  stepMs,
+} from '../chaos/result/result.ts';
 import { wrongAnswerLines } from '../chaos/result/wrong-answers.ts';
 import { complain } from './complain.ts';
 import { wantsColour } from './output.ts';
@@ -18,6 +25,7 @@ import type { ColourChoice } from './shared-flags.ts';
 
 const colours: Readonly<Record<Outcome, number>> = { passed: 32, failed: 31, inconclusive: 33 };
 const outcomeWidth = 'inconclusive'.length;
+const timeWidth = 8;
 const columnsDefault = 80;
 
 export class ChaosScreen {
@@ -49,8 +57,8 @@ export class ChaosScreen {
   }
 
   /** The preparation before this, such as compiling the helpers, is not on the clock of the messages. */
-  startClock(): void {
-    this.#startMs = clockMs();
+  startClock(startMs = clockMs()): void {
+    this.#startMs = startMs;
   }
 
   begin(text: Redacted<string>): void {
@@ -62,10 +70,11 @@ export class ChaosScreen {
     this.#print(`${this.#time()}  # ${oneLine(sentence)}`);
   }
 
-  end({ text, outcome, detail, line }: Redacted<StepResult>): void {
+  end(step: Redacted<StepResult>): void {
+    const { text, outcome, detail, line } = step;
     const where = outcome === 'passed' ? '' : ` (line ${line})`;
     this.#print(
-      `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(text)}${where}${detail === '' ? '' : `: ${oneLine(detail)}`}`,
+      `${this.#time(stepMs(step))}  ${this.#mark(outcome)}  ${oneLine(shownName(text))}${where}${detail === '' ? '' : `: ${oneLine(detail)}`}`,
     );
   }
 
@@ -75,7 +84,7 @@ export class ChaosScreen {
       return void this.#ofLoad.push(name);
     this.#printLoad();
     this.#print(
-      `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}${detail === '' ? '' : `: ${oneLine(detail)}`}`,
+      `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(shownName(name))}${detail === '' ? '' : `: ${oneLine(detail)}`}`,
     );
     for (const line of race === undefined ? [] : drawingLines(race)) this.#print(`  ${plainText(line)}`);
   }
@@ -132,7 +141,9 @@ export class ChaosScreen {
   #printCause(result: ScenarioResult): void {
     const [cause] = causesOf(result);
     if (cause === undefined) return;
-    this.#print(`${this.#coloured(result.outcome, 'Cause:')} ${oneLine(cause.name)}: ${oneLine(cause.detail)}`);
+    this.#print(
+      `${this.#coloured(result.outcome, 'Cause:')} ${oneLine(shownName(cause.name))}: ${oneLine(cause.detail)}`,
+    );
     const notes = causeNotes(cause, result, cause.witness.length > 0 ? earliest : undefined);
     for (const text of notes) this.#print(`    ${oneLine(text)}`);
   }
@@ -151,8 +162,8 @@ export class ChaosScreen {
     this.#draw();
   }
 
-  #time(): string {
-    return `${((clockMs() - this.#startMs) / 1_000).toFixed(1).padStart(6)} s`;
+  #time(atMs = clockMs()): string {
+    return clockText(Math.max(0, atMs - this.#startMs)).padStart(timeWidth);
   }
 
   #mark(outcome: Outcome): string {

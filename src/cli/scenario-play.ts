@@ -114,7 +114,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
         known = result;
       },
       progress: {
-        start: () => screen.startClock(),
+        start: (ms) => screen.startClock(ms),
         say: (sentence) => screen.say(redactor.redact(sentence)),
         begin: (text) => (options.audience ?? screen).begin(redactor.redact(text)),
         end: (step) => screen.end(redactor.redact(step)),

@@ -5,7 +5,7 @@ import { EventRouter } from './event-router.ts';
 import { Frame } from './frame.tsx';
 import { Guide } from './guide.ts';
 import type { Keymap } from './input/keymap.ts';
-import { InputParser } from './input/parser.ts';
+import { escapeMs, InputParser } from './input/parser.ts';
 import type { Pane, PaneHost } from './pane.ts';
 import { Scene } from './scene.ts';
 import { Screen } from './screen.ts';
@@ -22,8 +22,6 @@ import { freeze, initialState } from './view-model/ui-state.ts';
 /** When to prepare the first dialog: after everything has started, and before most people want something. */
 const warmUpMs = 2_000;
 const backgroundQuery = '\x1b]11;?\x07';
-/** How long to wait after an escape character. If nothing follows, it was the Escape key and not a sequence. */
-const escapeMs = 40;
 const suspendWarning =
   'clusterctl: suspended: processes will block once their output pipes are full.\n' +
   'Type bg to keep them running, and fg to return to the dashboard.\n';

@@ -5,6 +5,7 @@ import { ownLogName } from '../supervisor/history/files.ts';
 import { isEtcd, type ProcessFacts } from '../supervisor/observe/model.ts';
 import { Dashboard, type DashboardOptions } from './dashboard.ts';
 import { LogPane } from './logs/log-pane.ts';
+import { SearchScreen, type SearchScreenOptions } from './search/screen.ts';
 
 export interface OpenOptions extends Omit<DashboardOptions, 'pane'> {
   /** The environment for programs that the dashboard starts: PAGER and what that needs. */
@@ -34,6 +35,12 @@ export function openDashboard({ environment, ...options }: OpenOptions): Dashboa
   });
   dashboard.open();
   return dashboard;
+}
+
+export function openSearchScreen(options: SearchScreenOptions): SearchScreen {
+  const screen = new SearchScreen(options);
+  screen.open();
+  return screen;
 }
 
 /** An etcd warns of every lost peer, which the dashboard shows anyway. Once it has failed, a warning may be the cause. */

@@ -49,7 +49,7 @@ const effective: Readonly<Record<string, string>> = {
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
   'chaos run': `${json} ${remote} seed repeat until-fail fail-fast linger discard-data trial fail-on-warnings accept-warnings etcd etcd-version recovery members procfile formation report junit color`,
-  'chaos explore': `${json} ${remote} action prepare settle-within may-lose may-repeat may-remain comes-later require accept only except races for out max-findings jobs shard plan seed fail-on-warnings accept-warnings etcd etcd-version recovery members procfile formation report junit color`,
+  'chaos explore': `${json} ${remote} action prepare settle-within may-lose may-repeat may-remain comes-later require accept only except races for out max-findings jobs shard plan seed fail-on-warnings accept-warnings etcd etcd-version recovery members procfile formation report junit tui color`,
   'chaos init': `${json} from action prepare settle-within may-lose may-repeat may-remain comes-later require accept procfile`,
   'chaos lint': `${json} ${remote} etcd etcd-version recovery members procfile formation`,
   'chaos record': `${target} ${json}`,

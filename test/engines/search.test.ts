@@ -73,7 +73,7 @@ it.concurrent('the search finds a half-done action at a call to a container, and
   const action = `actions: { order: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/order", atomic: true } }\nexplore: { only: [call] }`;
   const project = await open(test, stack(inStateDir, action));
   const output = await project.attempt('chaos explore s.yaml --for 3m --max-findings 1');
-  test.expect(output).toMatch(/what the containers of cache call gets no faults.*missing +stock.*exit 1$/s);
+  test.expect(output).toMatch(/what the containers of cache call gets no faults.*(?:missing +|never )stock.*exit 1$/s);
   test.expect(output).not.toMatch(/no call was seen|spares/);
   test.expect([await project.states(), project.leftovers()]).toEqual([[], []]);
 });

@@ -63,10 +63,7 @@ describe.skipIf(whyNoTap !== null)(`the search${whyNoTap ?? ''}`, { timeout: 1_5
     cpSync(join(powerLossData, 'level-server.mjs'), join(project.folder, 'level-server.mjs'));
     writeFileSync(join(project.folder, 'package.json'), '{}');
     await execa('npm', ['install', '--ignore-scripts', 'classic-level@3.0.0'], { cwd: project.folder });
-    const { findings, notes } = await exploreUntil(project, [
-      /db \| .*no meta-nextfile entry/,
-      /✗ .*lost elements.* fills up/,
-    ]);
+    const { findings, notes } = await exploreUntil(project, [/^note: db /, /✗ .*lost elements.* fills up/]);
     await expectRepeatable(project, notes, 'no meta-nextfile entry');
     await expectRepeatable(project, findings, 'lost elements');
   });

@@ -102,8 +102,8 @@ expect: { http: ${web}/audit, contains: correct }`,
       sweepTwins(doubleCharge, /"POST \/charges"$/, await newEnv(), rounds));
 
     it.each([
-      ['order', /^half done .* commit 1: db "update stock"$/, () => shopProject('order', ['web'])],
-      ['signup', /^half done .* commit 1: db "commit"$/, () => shopProject('signup', ['web', 'worker'])],
+      ['order', /^half done .* call \d+: db "update stock"$/, () => shopProject('order', ['web'])],
+      ['signup', /^half done .* call \d+: db "commit"$/, () => shopProject('signup', ['web', 'worker'])],
       ['orders/$CLUSTERCTL_ACTION_ID', /^done twice .* "POST \/charges"$/, () => doubleCharge],
       [
         'count/$CLUSTERCTL_ACTION_ID',

@@ -60,6 +60,9 @@ describe.skipIf(!hasDevelopmentServers)('a shop with five things to fix', () => 
       expect(mends.toSorted(), output).toEqual(open.map(([name]) => name).toSorted());
       if (count > 0) return;
 
+      const running = output.slice(0, output.indexOf('5 things to fix, the worst')).split('\n');
+      expect(running.filter((line) => !line.endsWith(' …')).length, output).toBeLessThanOrEqual(30);
+      expect(running.flatMap((line) => /^✗ (.*) {2}found/.exec(line)?.[1] ?? []).toSorted()).toEqual(titles.toSorted());
       const end = output.trimEnd().split('\n').slice(-45).join('\n');
       expect(end).toMatch(/5 things to fix.*shop\.py", line \d+.*managed failover.*clusterctl chaos run found\n/s);
       const crashed = itemsOf(findings).find(({ title }) => title.startsWith('worker crashes'));

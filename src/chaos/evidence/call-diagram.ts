@@ -4,6 +4,7 @@ import { abridged } from '../../base/shortened.ts';
 import type { CallPhase } from '../../faults/model/call.ts';
 import type { CallSequence, SequenceCall } from '../result/call-sequence.ts';
 import { type WriteComparison, writesText } from '../result/write-comparison.ts';
+import { actionPhrase } from '../scenario/from-commands.ts';
 import { html, type Markup } from './markup.ts';
 
 interface Row extends Pick<SequenceCall, 'caller' | 'server'> {
@@ -44,10 +45,10 @@ export function callDiagram({ action, reported, calls, writes }: CallSequence): 
   ];
   const isAbridged = whole.some((line) => line.length > textCharsMax || !rows.some(({ text }) => text === line));
   const description = rows.map(({ caller, server, text }) => `${caller} to ${server}: ${text}`).join('; ');
-  return html`<figure class="calls"><svg role="img" aria-label="${description}" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">
+  return html`<figure class="calls"><div class="scrolls" tabindex="0"><svg role="img" aria-label="${description}" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">
 ${boxes}${names.map((name) => html`<text class="name" x="${xOf(name)}" y="16">${name}</text><path class="life" d="M${xOf(name)} 24V${height}"/>`)}
-${rows.map((row, at) => html`<g class="${row.type}" transform="translate(0 ${yOf(at)})">${drawRow(row, xOf(row.caller), xOf(row.server))}</g>\n`)}</svg>
-<figcaption class="note">${action} ${reported}.${hit} Solid arrows are requests, and dashed ones are responses.${boxes.length === 0 ? '' : ' Boxes are transactions.'}</figcaption></figure>
+${rows.map((row, at) => html`<g class="${row.type}" transform="translate(0 ${yOf(at)})">${drawRow(row, xOf(row.caller), xOf(row.server))}</g>\n`)}</svg></div>
+<figcaption class="note">${actionPhrase(action).replace(/^the /, 'The ')} ${reported}.${hit} Solid arrows are requests, and dashed ones are responses.${boxes.length === 0 ? '' : ' Boxes are transactions.'}${calls.some(({ isExtra }) => isExtra) ? ' + marks a call that the action does not usually make.' : ''}</figcaption></figure>
 ${isAbridged ? html`<details><summary>Each call in full</summary><pre>${whole.join('\n')}</pre></details>` : null}`;
 }
 
@@ -57,21 +58,20 @@ function callRows(calls: readonly SequenceCall[]): readonly Row[] {
   for (const [at, call] of calls.entries()) {
     const group = groups.at(-1);
     const nextWrite = calls.slice(at).find(({ isRead }) => !isRead) ?? call;
-    const isAdjacent = calls[at - 1]?.number === call.number - 1;
+    const isAdjacent = call.omitted === undefined && calls[at - 1]?.number === call.number - 1;
     if (group && isAdjacent && isFoldable(group[0], call, nextWrite)) group.push(call);
     else groups.push([call]);
   }
-  return groups.flatMap((group, at) => {
+  return groups.flatMap((group) => {
     const [call] = group;
-    const { caller, server, transaction, number, committed } = call;
+    const { caller, server, transaction, omitted, committed } = call;
     const place = { caller, server, transaction };
-    const skipped = number - (groups[at - 1]?.at(-1)?.number ?? 0) - 1;
     const rows: Row[] = [];
-    if (skipped > 0) rows.push({ caller, server, type: 'folded', text: `… ${counted(skipped, 'more call')}` });
+    if (omitted !== undefined)
+      rows.push({ caller, server, type: 'folded', text: `… ${counted(omitted, 'more call')}` });
     if (call.isRead && !call.fault) rows.push({ ...place, type: 'folded', text: groupText(group) });
     else rows.push({ ...place, type: 'call', text: groupText(group), call });
-    const commit = calls.filter((other) => other.committed !== undefined && other.number <= number).length;
-    for (const [, line] of committed === undefined ? [] : `commit ${commit}: ${committed}`.matchAll(committedLine))
+    for (const [, line] of committed === undefined ? [] : `committed: ${committed}`.matchAll(committedLine))
       rows.push({ ...place, type: 'committed', text: `✓ ${line}` });
     return rows;
   });
@@ -81,7 +81,7 @@ function isFoldable(first: SequenceCall, call: SequenceCall, nextWrite: Sequence
   const isPlain = (other: SequenceCall): boolean =>
     other.fault === undefined &&
     other.committed === undefined &&
-    (['caller', 'server', 'transaction'] as const).every((key) => other[key] === first[key]);
+    (['caller', 'server', 'transaction', 'isExtra'] as const).every((key) => other[key] === first[key]);
   if (!isPlain(first) || !isPlain(call)) return false;
   return first.isRead ? call.isRead === true : isPlain(nextWrite) && nextWrite.label === first.label;
 }
@@ -94,7 +94,7 @@ function groupText(group: readonly [SequenceCall, ...SequenceCall[]]): string {
     ...(first.isRead ? [] : [`${first.label} × ${group.length - reads}`]),
     ...(reads === 0 ? [] : [counted(reads, 'read')]),
   ];
-  return `${first.number}–${first.number + group.length - 1}. ${parts.join(', ')}`;
+  return `${first.isExtra ? '+' : `${first.number}–${first.number + group.length - 1}.`} ${parts.join(', ')}`;
 }
 
 function differenceRows(writes: WriteComparison): readonly Row[] {
@@ -117,6 +117,6 @@ function arrow(phase: CallPhase, fromX: number, toX: number, isHit: boolean): Ma
   return html`<g class="${phase}${isHit ? ' hit' : ''}"><path d="M${fromX} ${y}H${endX}"/><path d="M${endX} ${y}${tip}"/></g>`;
 }
 
-function titleOf({ number, label, fault }: SequenceCall): string {
-  return `${number}. ${label}${fault ? ` (${fault.text})` : ''}`;
+function titleOf({ number, isExtra, label, fault }: SequenceCall): string {
+  return `${isExtra ? '+' : `${number}.`} ${label}${fault ? ` (${fault.text})` : ''}`;
 }

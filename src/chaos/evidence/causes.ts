@@ -149,7 +149,9 @@ export function earliest(sentences: readonly string[]): readonly string[] {
 
 export function excerptLines(excerpts: readonly ProcessOutput[]): readonly string[] {
   const width = Math.max(0, ...excerpts.map(({ name }) => name.length));
-  return excerpts.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`));
+  // A program that quotes a message of several lines, as Python's `repr` does, escapes its indented continuations.
+  const unescaped = (line: string) => line.replaceAll('\\n\\t', ' ');
+  return excerpts.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${unescaped(line)}`));
 }
 
 /** Returns the heading for the last lines of a process. */
@@ -158,13 +160,25 @@ export function outputTitle({ name, lines }: ProcessOutput): string {
 }
 
 /** Returns the command that runs the same scenario with the same random choices. */
-export function rerunCommand({ file, seed, etcd, flags = [], command }: ScenarioResult): string {
+export function rerunCommand({ file: given, folder, seed, etcd, flags = [], command }: ScenarioResult): string {
   if (command !== undefined) return command;
+  const file = pathWithin(folder, given) ?? given;
   const program = ['bundled', remoteProgram].includes(etcd.program) ? [] : ['--etcd', etcd.program];
   return `clusterctl chaos run ${[file, '--seed', String(seed), ...program, ...flags].map(shellWord).join(' ')}`;
 }
 
 /** Says where such a command works. Completes "Run it again". */
 export function rerunPlace({ folder }: Pick<ScenarioResult, 'folder'>): string {
-  return folder === undefined ? '' : ` in ${folder}, or in that folder of another checkout`;
+  return folder === undefined ? '' : ` in the project's folder (${folder.slice(folder.lastIndexOf('/') + 1)})`;
+}
+
+/** Returns the relative path, which is the same in every checkout. Null if the path is not below the folder. */
+export function pathWithin(folder: string | undefined, path: string): string | null {
+  if (folder !== undefined && `${path}/`.startsWith(`${folder}/`)) return path.slice(folder.length + 1) || '.';
+  return /^(?:\/|\.\.(?:\/|$))/.test(path) ? null : path;
+}
+
+/** Returns the name of a check or a step for people. The sole action of `--action` is itself named `action`. */
+export function shownName(name: string): string {
+  return name.replace(/^action action(?= |$)/, 'the action');
 }

@@ -1,10 +1,12 @@
 /** Draws the run over time: who led, faults, which processes were running, probes, throughput and latency. Pure. */
 
-import type { ActionSpan, ProbeResult, Span } from '../result/result.ts';
+import { counted } from '../../base/english.ts';
+import type { Span } from '../result/result.ts';
 import type { LoadBucket, LoadSeries } from './load-series.ts';
 import { html, type Markup } from './markup.ts';
-import { type FaultBand, hasCluster, leadershipText, type Story } from './story.ts';
+import { hasCluster, leadershipText, type Story } from './story.ts';
 import { clockText, type TimeScale } from './time-scale.ts';
+import { type DrawnFault, type Lane, laneTitle, type Timeline } from './timeline.ts';
 
 /** Further faults that are active at the same time are drawn over the others. */
 const faultRowsMax = 6;
@@ -14,6 +16,7 @@ const keyedFaultsMax = 20;
 const wordMin = 3;
 /** A label that is centred further right would leave the page. */
 const tickPercentMax = 96;
+const probeLatencyMinMs = 1;
 const chartWidth = 1_000;
 const chartHeight = 100;
 
@@ -21,21 +24,26 @@ export interface RunFigure {
   readonly scale: TimeScale;
   readonly story: Story | null;
   readonly load: LoadSeries | null;
-  readonly probes: readonly ProbeResult[];
-  readonly actions: readonly ActionSpan[];
-  /** When the operations of failed checks took place. */
-  readonly failures: readonly Span[];
+  readonly timeline: Timeline;
 }
 
 export function runFigure(figure: RunFigure): Markup {
-  const { scale, story, load, probes, actions, failures } = figure;
+  const { scale, story, load, timeline } = figure;
+  const { faults, lanes, failures } = timeline;
   const gaps = story?.leaderless ?? [];
   const rows = [
-    ...(story === null ? [] : storyRows(story, scale)),
-    ...[...probes, ...actions].map((one) =>
-      row(one.name, [...bands(scale, [one], 'holds'), ...bands(scale, one.bad, 'found')]),
+    ...packed(faults).map((some, at) =>
+      row(
+        at === 0 ? 'Faults' : '',
+        bands(scale, some, 'fault', ({ id }) => id),
+      ),
+    ),
+    ...lanes.map(({ name, good, bad, failure }) =>
+      row(name, [...bands(scale, good, 'holds'), ...bands(scale, bad, 'fails'), ...bands(scale, failure, 'found')]),
     ),
     ...(failures.length === 0 ? [] : [row('Failures', bands(scale, failures, 'witness'))]),
+    ...processRows(figure),
+    ...lanes.map((lane) => probeRow(lane, scale)),
     ...(load === null ? [] : [throughputRow(load, scale), latencyRow(load, scale)]),
   ];
   const ticks = scale
@@ -56,8 +64,13 @@ function row(label: string, content: Markup | readonly Markup[]): Markup {
 `;
 }
 
-function storyRows(story: Story, scale: TimeScale): Markup[] {
-  const { members, others, leaders, leaderless, splitBrains, faults } = story;
+/** Without a recording, only the processes that have exited get a row. */
+function processRows({ story, scale, timeline: { exits } }: RunFigure): Markup[] {
+  const { members = [], others = [], leaders = [], leaderless = [], splitBrains = [] } = story ?? {};
+  const exitBands = (name: string) => {
+    const own = (cause: string) => exits.filter((exit) => exit.process === name && exit.cause === cause);
+    return [...bands(scale, own('fault'), 'killed'), ...bands(scale, own('crash'), 'crashed')];
+  };
   const names = [...new Set([...members.map(({ name }) => name), ...leaders.map(({ leader }) => leader)])];
   const lanes = names.map((name) => {
     const member = members.find((one) => one.name === name);
@@ -66,20 +79,29 @@ function storyRows(story: Story, scale: TimeScale): Markup[] {
       ...bands(scale, member?.down ?? [], 'down'),
       ...bands(scale, own, 'leads', ({ term }) => String(term ?? '')),
       ...bands(scale, member?.paused ?? [], 'paused'),
+      ...exitBands(name),
     ]);
   });
-  const faultRows = packed(faults).map((some, at) =>
-    row(
-      at === 0 ? 'Faults' : '',
-      bands(scale, some, 'fault', ({ id }) => id),
-    ),
-  );
   const otherRows = others.map(({ name, running, down, paused }) =>
-    row(name, [...bands(scale, running, 'runs'), ...bands(scale, down, 'down'), ...bands(scale, paused, 'paused')]),
+    row(name, [
+      ...bands(scale, running, 'runs'),
+      ...bands(scale, down, 'down'),
+      ...bands(scale, paused, 'paused'),
+      ...exitBands(name),
+    ]),
   );
-  const leaderRows = hasCluster(story) ? [row('No leader', bands(scale, leaderless, 'nobody'))] : [];
+  const unrecorded = new Set(exits.map(({ process }) => process)).difference(
+    new Set([...names, ...others.map(({ name }) => name)]),
+  );
+  const leaderRows = story !== null && hasCluster(story) ? [row('No leader', bands(scale, leaderless, 'nobody'))] : [];
   const rivalRows = splitBrains.length === 0 ? [] : [row('Two leaders', bands(scale, splitBrains, 'found'))];
-  return [...lanes, ...leaderRows, ...rivalRows, ...faultRows, ...otherRows];
+  return [
+    ...lanes,
+    ...leaderRows,
+    ...rivalRows,
+    ...otherRows,
+    ...[...unrecorded].map((name) => row(name, exitBands(name))),
+  ];
 }
 
 /** Returns bands for spans. `wordOf` gives the word in those that are wide enough. */
@@ -98,8 +120,8 @@ function bands<T extends Span>(
 }
 
 /** Puts faults into rows, so that those of the same time do not cover each other. */
-function packed(faults: readonly FaultBand[]): FaultBand[][] {
-  const rows: FaultBand[][] = [];
+function packed(faults: readonly DrawnFault[]): DrawnFault[][] {
+  const rows: DrawnFault[][] = [];
   for (const fault of faults) {
     const free = rows.find((some) => (some.at(-1)?.toMs ?? 0) <= fault.fromMs);
     if (free !== undefined) free.push(fault);
@@ -132,31 +154,49 @@ function throughputRow({ buckets, widthMs }: LoadSeries, scale: TimeScale): Mark
 }
 
 function latencyRow({ buckets, widthMs }: LoadSeries, scale: TimeScale): Markup | null {
-  const times = buckets.flatMap(({ p50Ms, p99Ms }) => [p50Ms, p99Ms].filter((ms) => ms !== null));
+  const line = (type: string, pick: (bucket: LoadBucket) => number | null) => ({
+    type,
+    points: buckets.map((bucket) => ({ atMs: bucket.fromMs + widthMs / 2, tookMs: pick(bucket) })),
+  });
+  const lines = [line('p99', ({ p99Ms }) => p99Ms), line('p50', ({ p50Ms }) => p50Ms)];
+  return latencyChart('Latency of the load’s requests', lines, scale);
+}
+
+function probeRow(lane: Lane, scale: TimeScale): Markup | null {
+  // A logarithmic axis has no place for 0.
+  const points = lane.latencies
+    .filter(({ atMs }) => scale.fromMs <= atMs && atMs <= scale.toMs)
+    .map(({ atMs, tookMs }) => ({ atMs, tookMs: Math.max(tookMs, probeLatencyMinMs) }));
+  return latencyChart(`Latency of ${laneTitle(lane)}, also of its failed attempts`, [{ type: 'probe', points }], scale);
+}
+
+interface LatencyLine {
+  readonly type: string;
+  /** A point without a time interrupts the line. */
+  readonly points: readonly { readonly atMs: number; readonly tookMs: number | null }[];
+}
+
+function latencyChart(label: string, lines: readonly LatencyLine[], scale: TimeScale): Markup | null {
+  const times = lines.flatMap(({ points }) => points.flatMap(({ tookMs }) => tookMs ?? []));
   if (times.length === 0) return null;
   // A logarithmic axis, from one power of ten to another.
   const low = Math.floor(Math.log10(Math.min(...times)));
   const high = Math.max(low + 1, Math.ceil(Math.log10(Math.max(...times))));
   const yOf = (ms: number) => (chartHeight * (high - Math.log10(ms))) / (high - low);
-  const line = (pick: (bucket: LoadBucket) => number | null) => {
+  const pathOf = ({ type, points }: LatencyLine) => {
     let path = '';
     let isOpen = false;
-    for (const bucket of buckets) {
-      const ms = pick(bucket);
-      const x = (scale.percentOf(bucket.fromMs + widthMs / 2) * chartWidth) / 100;
+    for (const { atMs, tookMs } of points) {
+      const x = (scale.percentOf(atMs) * chartWidth) / 100;
       // A single point still gets a dot.
-      if (ms !== null) path += `${isOpen ? 'L' : 'M'}${round1(x)} ${round1(yOf(ms))}${isOpen ? '' : 'h0'}`;
-      isOpen = ms !== null;
+      if (tookMs !== null) path += `${isOpen ? 'L' : 'M'}${round1(x)} ${round1(yOf(tookMs))}${isOpen ? '' : 'h0'}`;
+      isOpen = tookMs !== null;
     }
-    return path;
+    return html`<path class="${type}" d="${path}"/>`;
   };
   const powers = Array.from({ length: high - low + 1 }, (_, at) => high - at);
-  const lines = powers.map((power) => ({ percent: yOf(10 ** power), text: powerText(power) }));
-  return chart(
-    'Latency of the load’s requests',
-    lines,
-    html`<path class="p99" d="${line(({ p99Ms }) => p99Ms)}"/><path class="p50" d="${line(({ p50Ms }) => p50Ms)}"/>`,
-  );
+  const marks = powers.map((power) => ({ percent: yOf(10 ** power), text: powerText(power) }));
+  return chart(label, marks, html`${lines.map(pathOf)}`);
 }
 
 function chart(
@@ -187,17 +227,19 @@ function roundUp(value: number): number {
 }
 
 /** Says what the figure shows, for those who do not see it. */
-function describe({ story, load, probes, actions }: RunFigure): string {
+function describe({ story, load, timeline: { faults, lanes, exits } }: RunFigure): string {
   const parts: string[] = [];
   if (story !== null && hasCluster(story)) {
     const { leaders } = story;
     parts.push(`Leaders in turn: ${leaders.map(({ leader }) => leader).join(', ') || 'none'}.`);
     parts.push(leadershipText(story));
   }
-  if (story !== null) parts.push(`${story.faults.length} faults.`);
-  for (const { name, bad } of probes)
-    parts.push(`Probe ${name} ${bad.length === 0 ? 'always held' : 'did not always hold'}.`);
-  for (const { name, bad } of actions) parts.push(`Action ${name} ${bad.length === 0 ? 'always worked' : 'was down'}.`);
+  parts.push(`${counted(faults.length, 'fault')}.`);
+  for (const lane of lanes)
+    parts.push(
+      `${laneTitle(lane)}: ${lane.bad.length + lane.failure.length === 0 ? 'no failure' : 'failed at times'}.`,
+    );
+  for (const { process, text } of exits.slice(0, keyedFaultsMax)) parts.push(`${process} ${text}.`);
   if (load !== null) {
     const sum = (pick: (bucket: LoadBucket) => number) =>
       load.buckets.reduce((total, bucket) => total + pick(bucket), 0);
@@ -208,7 +250,9 @@ function describe({ story, load, probes, actions }: RunFigure): string {
   return parts.join(' ');
 }
 
-function legend({ story, load, probes, actions, failures }: RunFigure): Markup {
+function legend({ story, load, timeline }: RunFigure): Markup {
+  const { faults, exits, failures } = timeline;
+  const has = (type: string) => timeline.lanes.some((lane) => lane.type === type);
   const entry = (type: string, text: string) => html`<li><i class="${type}"></i>${text}</li>`;
   const lanes = story === null ? [] : [...story.members, ...story.others];
   const hasPaused = lanes.some(({ paused }) => paused.length > 0);
@@ -219,12 +263,14 @@ ${story === null || story.others.length === 0 ? null : entry('runs', 'runs')}
 ${hasDown ? entry('down', 'is down') : null}
 ${hasPaused ? entry('paused', 'is paused') : null}
 ${story === null || story.leaderless.length === 0 ? null : entry('nobody', 'nobody leads')}
-${probes.length === 0 ? null : entry('holds', 'probe holds')}
-${probes.some(({ bad }) => bad.length > 0) ? entry('found', 'probe does not hold') : null}
-${actions.length === 0 ? null : entry('holds', 'action works')}
-${actions.some(({ bad }) => bad.length > 0) ? entry('found', 'action is down') : null}
-${failures.length === 0 ? null : entry('witness', 'operations of a failed check')}
+${exits.some(({ cause }) => cause === 'fault') ? entry('killed', 'ended by a fault') : null}
+${exits.some(({ cause }) => cause === 'crash') ? entry('crashed', 'has crashed') : null}
+${has('probe') ? entry('holds', 'probe holds') : null}
+${has('action') ? [entry('holds', 'action succeeds'), entry('line idle', 'action is not run')] : null}
+${timeline.lanes.some(({ failure }) => failure.length > 0) ? entry('found', 'the failure that is reported above') : null}
+${timeline.lanes.some(({ bad }) => bad.length > 0) ? entry('fails', 'other failed attempts') : null}
+${failures.length === 0 ? null : entry('witness', 'a failed check, or its operations')}
 ${load === null ? null : [entry('calm', 'answered'), entry('lost', 'failed, or no answer'), entry('line mid', 'median latency'), entry('line slow', '99th percentile')]}
-${story?.faults.slice(0, keyedFaultsMax).map(({ id, text }) => html`<li><b>${id}</b> ${text}</li>`) ?? null}
+${faults.slice(0, keyedFaultsMax).map(({ id, text }) => html`<li><b>${id}</b> ${text}</li>`)}
 </ul>`;
 }

@@ -3,9 +3,10 @@
  * from `#moments`, which `MomentData` describes, and writes them only as text.
  */
 import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
-import type { ProbeResult } from '../result/result.ts';
+import type { Span } from '../result/result.ts';
 import type { LoadSeries } from './load-series.ts';
 import type { Story } from './story.ts';
+import { downTexts, laneTitle, type Timeline } from './timeline.ts';
 
 /** Times are in milliseconds since the start of the run. */
 export interface MomentData {
@@ -24,19 +25,23 @@ export interface MomentData {
 const spansMax = 2_000;
 
 export function momentData(
+  { faults, lanes, exits }: Timeline,
   story: Story | null,
   load: LoadSeries | null,
-  probes: readonly ProbeResult[],
-  fromMs: number,
-  toMs: number,
+  { fromMs, toMs }: Span,
 ): MomentData {
-  const { leaders = [], leaderless = [], splitBrains = [], faults = [] } = story ?? {};
+  const { leaders = [], leaderless = [], splitBrains = [] } = story ?? {};
   const told = [
     ...leaders.map((span) => ({ ...span, text: `${span.leader} leads${inTerm(span.term)}` })),
     ...splitBrains.map((span) => ({ ...span, text: rivalsText(span.members) })),
     ...leaderless.map((span) => ({ ...span, text: 'nobody leads' })),
     ...faults.map((span) => ({ ...span, text: `${span.id}: ${span.text}` })),
-    ...probes.flatMap(({ name, bad }) => bad.map((span) => ({ ...span, text: `probe ${name} does not hold` }))),
+    ...exits.map((exit) => ({ ...exit, text: `${exit.process} is down: it ${exit.text}` })),
+    ...lanes.flatMap((lane) => [
+      ...lane.failure.map((span) => ({ ...span, text: `${laneTitle(lane)} ${lane.failureText}` })),
+      ...lane.bad.map((span) => ({ ...span, text: `${laneTitle(lane)} ${downTexts[lane.type]}` })),
+      ...(lane.type === 'action' ? lane.good : []).map((span) => ({ ...span, text: `${laneTitle(lane)} works` })),
+    ]),
   ];
   const two = (value: number | null) => (value === null ? null : Number(value.toPrecision(2)));
   return {
@@ -65,7 +70,7 @@ const gaps=document.querySelector('.gaps'),figure=document.querySelector('.run')
 const show=()=>{
   const ms=slider.value/1000*lengthMs,told=[(ms/1000).toFixed(2)+' s'];
   cursor.style.left=slider.value/10+'%';
-  for(const [from,to,text] of spans)if(from<=ms&&ms<to)told.push(text);
+  for(const [from,to,text] of spans)if(from<=ms&&(ms<to||to>=lengthMs))told.push(text);
   const at=load&&load.buckets[Math.floor((ms-load.fromMs)/load.widthMs)];
   if(at){
     const [ok,failed,open,p50,p99]=at,all=ok+failed+open;

@@ -16,13 +16,15 @@ a{color:inherit;text-underline-offset:.2em;text-decoration-color:var(--soft)}
 :focus-visible{outline:2px solid var(--lead);outline-offset:2px}
 code,pre{font:.875em/1.5 ui-monospace,SFMono-Regular,Menlo,Consolas,"DejaVu Sans Mono",monospace}
 pre{margin:.5rem 0;padding:.75rem 1rem;background:var(--panel);border-radius:.4rem;white-space:pre-wrap}
-.output{font-size:.8rem}.command{white-space:pre;overflow-x:auto}
+.output{font-size:.8rem}
+.scrolls{overflow-x:auto;background:linear-gradient(270deg,var(--paper) 40%,transparent) right/3rem 100% no-repeat local,
+linear-gradient(270deg,var(--soft),transparent) right/.6rem 100% no-repeat scroll}
 .verdict{margin:.35rem 0 0;font-size:1.15rem}
 .facts,.note{color:var(--soft);font-size:.9rem}
 .passed,.failed,.inconclusive{font-weight:650;white-space:nowrap}
 .passed{color:var(--good)}.failed{color:var(--bad)}.inconclusive{color:var(--warn)}
 figure{margin:1rem 0 0}
-.calls svg{max-width:100%;height:auto}.calls text{fill:var(--ink);font:12px ui-monospace,Menlo,Consolas,monospace}
+.calls svg{display:block}.calls text{fill:var(--ink);font:12px ui-monospace,Menlo,Consolas,monospace}
 .calls .name{font-weight:700;text-anchor:middle}.calls .folded text{fill:var(--soft)}.calls text.hit{fill:var(--bad);font-weight:700}
 .calls rect{fill:var(--panel);stroke:var(--calm)}.calls .committed text{fill:var(--good)}
 .calls .missing text,.calls .doubled text{fill:var(--bad);font-weight:700}.calls .missing path{stroke:var(--bad);stroke-dasharray:2 3}
@@ -38,11 +40,17 @@ figure{margin:1rem 0 0}
 .leads{background:var(--lead);color:var(--on-lead);border-radius:.15rem}
 .down{background:var(--paper);border:1px dashed var(--soft);border-width:1px 0;opacity:.7}
 .paused{background:repeating-linear-gradient(90deg,var(--soft) 0 2px,var(--paper) 2px 5px);opacity:.8}
-.runs{background:var(--calm)}.holds{background:var(--good)}.track .runs,.track .holds{top:.4rem;bottom:.4rem}
+.runs{background:var(--calm)}.holds{background:var(--good)}.track .runs{top:.4rem;bottom:.4rem}.track .holds{top:.3rem;bottom:.3rem;min-width:2px}
 .fault{background:var(--fault);box-shadow:inset 0 0 0 1px var(--warn);min-width:3px!important;color:var(--on-fault);border-radius:.15rem}
 .nobody{background:var(--warn);border-radius:.15rem;top:.3rem!important;bottom:.3rem!important}
 .found,.witness{background:var(--bad);min-width:3px!important;border-radius:.15rem}.track .found{box-shadow:-1px 0 var(--paper)}
 .witness{background:var(--ink)}
+.fails{background:repeating-linear-gradient(135deg,var(--warn) 0 3px,var(--fault) 3px 5px);min-width:3px!important;border-radius:.15rem}
+.killed{color:var(--warn);background:var(--fault)}.crashed{color:var(--bad);background:var(--bad)}
+.track .killed,.track .crashed{top:.35rem;bottom:.35rem;overflow:visible}
+.killed::before,.crashed::before{content:"✕";position:absolute;left:0;top:50%;width:1rem;height:1rem;transform:translate(-50%,-50%);border-radius:50%;
+background:var(--warn);color:var(--paper);font:700 .65rem/1rem system-ui,sans-serif;text-align:center}.crashed::before{background:var(--bad)}
+.key .killed,.key .crashed{height:.4rem;top:-.1rem;margin-left:.5rem}.key .idle{background:var(--line)}
 .gaps{position:absolute;inset:0 0 1.6rem var(--label);pointer-events:none}
 .gaps i{background:var(--gap)}
 .gaps b{position:absolute;top:0;bottom:0;width:1px;background:var(--ink);opacity:.6}
@@ -52,7 +60,7 @@ figure{margin:1rem 0 0}
 .chart hr{position:absolute;left:0;right:0;margin:0;border:0;border-top:1px solid var(--line)}
 .chart path{vector-effect:non-scaling-stroke;fill:none;stroke-width:1.5;stroke-linejoin:round;stroke-linecap:round}
 .chart .ok{fill:var(--calm);stroke:none}.chart .lost{fill:var(--bad);opacity:.55;stroke:none}
-.chart .p50{stroke:var(--lead)}.chart .p99{stroke:var(--soft);stroke-width:1}
+.chart .probe{stroke:var(--ink)}.chart .p50{stroke:var(--lead)}.chart .p99{stroke:var(--soft);stroke-width:1}
 .axis{position:relative;height:1.6rem;font-size:.75rem;color:var(--soft)}
 .axis span{position:absolute;top:.35rem;transform:translateX(-50%);white-space:nowrap}
 .axis span:first-child{transform:none}
@@ -82,6 +90,6 @@ table:not(.grid) thead{position:absolute;clip-path:inset(50%);width:1px;height:1
 table:not(.grid) tr{display:grid;grid-template-columns:auto minmax(0,1fr);gap:0 .75rem;padding:.5rem 0;border-bottom:1px solid var(--line)}
 table:not(.grid) td{border:0;padding:.1rem 0}.grid th,.grid td{padding-right:.4rem;font-size:.75rem}td.wide{grid-column:1/-1}}
 @media print{:root{color-scheme:light}body{max-width:none;padding:0;font-size:10pt}*{print-color-adjust:exact;-webkit-print-color-adjust:exact}
-.moment{display:none}figure,li,tr{break-inside:avoid}h2,h3{break-after:avoid}}
+.calls svg{max-width:100%;height:auto}.moment{display:none}figure,li,tr{break-inside:avoid}h2,h3{break-after:avoid}}
 @media (forced-colors:active){.track i,.gaps i,.span i{border:1px solid}}
 `;

@@ -1,6 +1,7 @@
 /** Writes the report of a scenario: one HTML file that needs nothing else, neither a network nor a script. */
 
 import { createHash } from 'node:crypto';
+import { basename, dirname } from 'node:path';
 import { counted, firstOf } from '../../base/english.ts';
 import { qualifierLine } from '../../base/qualifier.ts';
 import { platformText } from '../../base/system/platform.ts';
@@ -13,8 +14,6 @@ import {
   type Outcome,
   type ProcessOutput,
   type ScenarioResult,
-  type StepResult,
-  spanOf,
 } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
 import { callDiagram } from './call-diagram.ts';
@@ -25,9 +24,11 @@ import {
   distinctCausesOf,
   excerptLines,
   outputTitle,
+  pathWithin,
   rerunCommand,
-  rerunPlace,
+  shownName,
 } from './causes.ts';
+import { commandBlock } from './command-block.ts';
 import type { Election } from './elections.ts';
 import { warningsClause } from './headline.ts';
 import type { LoadSeries } from './load-series.ts';
@@ -37,6 +38,7 @@ import { momentData, reportScript } from './report-script.ts';
 import { reportStyle } from './report-style.ts';
 import { type FaultBand, hasCluster, leadershipText, type Story } from './story.ts';
 import { clockText, TimeScale } from './time-scale.ts';
+import { earlierOutageText, type TimelineRow, timelineOf, timelineRowsOf } from './timeline.ts';
 
 /** How wide the longest time between two moments is, compared with the shortest. */
 const stretchMax = 6;
@@ -50,9 +52,10 @@ export interface PagePlace {
   readonly isOfSearch?: boolean;
   /** For one trial of a sweep: the name of the neighbouring folder that has the logs. */
   readonly sweep?: string;
-  /** The finding that the run belongs to, and its item in the page of the search. */
-  readonly title?: string;
-  readonly item?: { readonly number: number; readonly anchor: string };
+  /** The thing to fix that the run belongs to, in the page of the search. */
+  readonly item?: { readonly number: number; readonly anchor: string; readonly title: string };
+  /** What has triggered the item in this run. */
+  readonly trigger?: string;
 }
 
 export interface ReportData extends PagePlace {
@@ -67,24 +70,17 @@ export interface ReportData extends PagePlace {
 }
 
 export function reportHtml(report: ReportData): string {
-  const { result, story, elections, load, files, isOfSearch, sweep, item } = report;
-  const name = report.title ?? (isOfSearch ? trialTitle(result) : result.name);
-  const {
-    actionSpans: actions = [],
-    outcome,
-    checks,
-    startMs,
-    durationMs,
-    probes = [],
-    output = [],
-    qualifiers = [],
-  } = result;
+  const { result, story, elections, load, files, isOfSearch, sweep, item, trigger } = report;
+  const name = item?.title ?? (isOfSearch ? trialTitle(result) : result.name);
+  const { outcome, checks, startMs, durationMs, probes = [], output = [], qualifiers = [] } = result;
   const excused = wrongAnswerLines(probes);
   const scale = new TimeScale({ fromMs: startMs, toMs: startMs + durationMs });
   const blamed = distinctCausesOf(result);
-  const failures = blamed.flatMap(({ witness }) => spanOf(witness) ?? []);
-  const hasRun = story !== null || load !== null || actions.length > 0;
-  const data = JSON.stringify(momentData(story, load, probes, scale.fromMs, scale.toMs)).replace(/</g, '\\u003c');
+  const timeline = timelineOf(result, story);
+  const rows = timelineRowsOf(result);
+  const hasRun = story !== null || load !== null || [timeline.lanes, timeline.faults, timeline.exits].flat().length > 0;
+  const data = JSON.stringify(momentData(timeline, story, load, scale)).replace(/</g, '\\u003c');
+  const command = rerun(report);
   const page = html`<!doctype html>
 <html lang="en">
 <head>
@@ -97,33 +93,33 @@ export function reportHtml(report: ReportData): string {
 <body>
 <header>
 ${isOfSearch ? html`<p class="note"><a href="../report.html${item === undefined ? '' : `#${item.anchor}`}">← ${item === undefined ? '' : `item ${item.number} of `}the search</a></p>` : null}
-${heading({ ...result, name }, blamed)}
+${heading({ ...result, name }, blamed, trigger)}
 </header>
 <main>
-${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, result, true))}${blamed.slice(1).map((check) => failure(check, result, false))}</section>`}
+${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, result, command))}${blamed.slice(1).map((check) => failure(check, result, null))}</section>`}
 ${outcome === 'inconclusive' ? section('advice', 'What to do', advice(blamed)) : null}
 ${qualifiers.length === 0 ? null : section('warnings', 'Warnings and hints', html`<ul>${qualifiers.map((item) => html`<li>${withCode(qualifierLine(item))}</li>`)}</ul>`)}
 ${result.checks.flatMap(({ race }, at) => (race ? section(`race-${at}`, 'Race', html`<pre>${raceLines(race).join('\n')}</pre>`) : []))}
-${result.calls === undefined ? null : section('calls', 'Calls', callDiagram(result.calls))}
 ${
   hasRun
     ? html`<section aria-labelledby="run"><h2 id="run">The run</h2>
 ${story === null || !hasCluster(story) ? null : html`<p>${leadershipText(story)}</p>`}
-${runFigure({ scale, story, load, probes, actions, failures })}
-<div class="moment" hidden><input type="range" min="0" max="1000" value="${Math.round(10 * scale.percentOf((failures[0] ?? [...probes, ...actions].flatMap(({ bad }) => bad)[0] ?? story?.leaderless[0])?.fromMs ?? scale.fromMs))}" aria-label="Moment of the run"><output></output></div>
-${load === null ? null : html`<p class="note">Each point of a chart stands for ${durationText(load.widthMs)}.</p>`}
+${runFigure({ scale, story, load, timeline })}
+<div class="moment" hidden><input type="range" min="0" max="1000" value="${Math.round(10 * scale.percentOf(timeline.focusMs ?? story?.leaderless[0]?.fromMs ?? scale.fromMs))}" aria-label="Moment of the run"><output></output></div>
+${load === null ? null : html`<p class="note">Each point in the charts of the load stands for ${durationText(load.widthMs)}.</p>`}
 </section>`
     : null
 }
+${result.calls === undefined ? null : section('calls', 'Calls', callDiagram(result.calls))}
 ${section('checks', 'Checks', html`${missedFault(blamed) ? html`<p class="note">The fault had no effect, so the checks that passed prove nothing about it.</p>` : null}${checkTable(checks)}`)}
 ${excused.length === 0 ? null : section('excused', 'Tolerated failures of probes', html`<pre>${excused.join('\n')}</pre>`)}
-${result.steps.length === 0 ? null : section('steps', 'Steps', stepTable([...result.steps.map((step) => atInjection(step, result)), ...finalHeal(result)], startMs))}
-${story === null || story.faults.length === 0 || result.steps.length > 0 ? null : section('faults', 'Faults', faultTable(story.faults, startMs))}
+${rows.length === 0 ? null : section('steps', result.steps.length === 0 ? 'Faults and exits' : 'Steps', stepTable(rows, startMs))}
+${story === null || story.faults.length === 0 || rows.length > 0 ? null : section('faults', 'Faults', faultTable(story.faults, startMs))}
 ${elections.length === 0 ? null : section('elections', 'Elections', electionList(elections, Date.parse(result.startedAt)))}
-${blamed.length > 0 ? null : section('again', 'Run it again', rerun(result))}
+${blamed.length > 0 ? null : section('again', 'Run it again', command)}
 <section aria-labelledby="files"><h2 id="files">Logs and files</h2>
 ${output.map(lastLines)}
-${sweep === undefined ? null : html`<p class="note">The whole logs are those of <a href="../${sweep}/report.html">its stack</a>.</p>`}
+${sweep === undefined ? null : html`<p class="note">The whole logs are those of its stack, in <a href="../${sweep}/logs">${sweep}/logs</a>.</p>`}
 ${files.length === 0 ? null : html`<p class="note">Beside this report: ${files.map((file, at) => html`${at === 0 ? '' : ', '}<a href="${linkTo(file)}">${file}</a>`)}</p>`}
 </section>
 </main>
@@ -146,15 +142,17 @@ function linkTo(name: string): string {
 
 const scriptHash = createHash('sha256').update(reportScript).digest('base64');
 
-function heading(result: ScenarioResult, [cause, ...others]: readonly Cause[]): Markup {
+function heading(result: ScenarioResult, [cause, ...others]: readonly Cause[], trigger?: string): Markup {
   const { name, outcome, checks, seed, durationMs, etcd, members, startedAt } = result;
   const more = others.length === 0 ? '' : `, and ${others.length} more`;
-  const why = cause === undefined ? `${checks.length} of ${checks.length} checks passed` : `${cause.name}${more}`;
+  const why =
+    cause === undefined ? `${checks.length} of ${checks.length} checks passed` : `${shownName(cause.name)}${more}`;
   const cluster =
     members.length === 0 ? '' : ` · ${counted(members.length, 'member')} of etcd ${etcd.version} (${etcd.program})`;
   const platform = result.platform === undefined ? '' : ` · ${platformText(result.platform)}`;
   const when = startedAt.replace('T', ' ').replace(/(:\d\d)\.?\d*Z$/, '$1 UTC');
   return html`<h1>${name}</h1>
+${trigger === undefined || name.endsWith(trigger) ? null : html`<p>In this trial, ${trigger}.</p>`}
 <p class="verdict">${badge(outcome)} · ${why}${warningsClause(result.qualifiers ?? [])}</p>
 <p class="facts">${durationText(durationMs)} on ${when}${cluster} · seed ${seed}${platform}</p>`;
 }
@@ -170,8 +168,9 @@ function missedFault(causes: readonly Cause[]): boolean {
 }
 
 function advice(causes: readonly Cause[]): Markup {
+  const isSilence = causes.some(({ step }) => step?.text.startsWith('fault silence'));
   const remedy = missedFault(causes)
-    ? 'Let a probe or an action use the target of the fault while the fault lasts, and run it again. If the application keeps no connection open, none can go silent, and there is nothing to do.'
+    ? `Let a probe or an action use the target of the fault while the fault lasts, and run it again.${isSilence ? ' If the application keeps no connection open, none can go silent, and there is nothing to do.' : ''}`
     : 'Nothing has failed, but this is no pass. Remove the cause that is named above, and run it again. On a busy machine, run fewer tests at once.';
   return html`<p>${remedy}</p>
 ${causes.some(({ detail }) => /\brelay\b/.test(detail)) ? html`<p class="note">The relay is clusterctl's proxy between the processes. A fault on a link reaches only the TCP connections that pass it.</p>` : null}`;
@@ -187,42 +186,33 @@ function badge(outcome: Outcome): Markup {
   return html`<span class="${outcome}">${words[outcome]}</span>`;
 }
 
-/** The first cause has everything that a reader needs on the first screen. A long diagram comes after the command. */
-function failure(check: Cause, result: ScenarioResult, isFirst: boolean): Markup {
+/** The first cause has the `command`, and everything that a reader needs on the first screen. A long diagram comes after the command. */
+function failure(check: Cause, result: ScenarioResult, command: Markup | null): Markup {
+  const isFirst = command !== null;
   const { name, detail, outcome, witness } = check;
   const { excerpts = [] } = result;
   const aftermaths = isFirst ? aftermathLines(check, result) : [];
   const quotes = isFirst && witness.length === 0 && excerpts.length > 0;
-  return html`<h3>${name} ${outcome === 'failed' ? null : badge(outcome)}</h3>
-<p>${withCode(detail)}</p>${[...causeNotes(check, result), ...aftermaths].map((text) => html`<p class="note">${text}</p>`)}
-${isFirst ? rerun(result) : null}
+  return html`<h3>${shownName(name)} ${outcome === 'failed' ? null : badge(outcome)}</h3>
+<p>${withCode(detail)}</p>${[...causeNotes(check, result), ...[earlierOutageText(check, result) ?? []].flat(), ...aftermaths].map((text) => html`<p class="note">${text}</p>`)}
+${command}
 ${quotes ? html`<pre class="output">${excerptLines(excerpts).join('\n')}</pre>` : null}
 ${witness.length === 0 ? null : failureFigure(witness, result.startMs)}`;
 }
 
-function rerun(result: ScenarioResult): Markup {
-  return html`<pre class="command">${rerunCommand(result)}</pre>
-<p class="note">This repeats the run${rerunPlace(result)}.</p>`;
-}
-
-type ShownStep = Pick<StepResult, 'startMs' | 'text' | 'outcome' | 'detail'>;
-
-/** A fault step first waits for the application, so it is shown when its fault began, as in the timeline. */
-function atInjection(step: StepResult, { faults = [] }: ScenarioResult): ShownStep {
-  const fault = faults.find(({ fromMs }) => step.startMs <= fromMs && fromMs <= step.endMs);
-  return step.action === 'fault' && fault !== undefined ? { ...step, startMs: fault.fromMs } : step;
-}
-
-/** Returns the heal of the faults that no step and no duration has ended, as a step. */
-function finalHeal({ faults = [], finalHealMs = Number.POSITIVE_INFINITY }: ScenarioResult): readonly ShownStep[] {
-  const open = faults.filter(
-    ({ type, command, toMs }) => toMs >= finalHealMs && type !== 'silence' && !command.includes(' --for '),
-  );
-  if (open.length === 0) return [];
-  const startMs = Math.max(...open.map(({ toMs }) => toMs));
-  return [
-    { startMs, text: 'final heal', outcome: 'passed', detail: `ends ${open.map(({ command }) => command).join(', ')}` },
-  ];
+/** The scenario of a search's run is in the evidence, which may be outside the project, or on another machine. */
+function rerun({ result, isOfSearch, files }: ReportData): Markup {
+  const links = files.includes('scenario.yaml') ? [{ href: linkTo('scenario.yaml'), text: 'scenario' }] : [];
+  const block = { folder: result.folder, links, command: rerunCommand(result) };
+  if (!isOfSearch) return commandBlock(block);
+  const within = pathWithin(result.folder, result.file);
+  if (within !== null) return commandBlock({ ...block, needs: { type: 'evidence', path: dirname(dirname(within)) } });
+  const file = `${basename(dirname(result.file))}.yaml`;
+  return commandBlock({
+    ...block,
+    command: rerunCommand({ ...result, file }),
+    needs: { type: 'download', path: file },
+  });
 }
 
 function lastLines(output: ProcessOutput): Markup {
@@ -245,26 +235,29 @@ ${more > 0 ? html`<p class="note">${more} more are in result.json and in the rec
 }
 
 function checkTable(checks: readonly CheckResult[]): Markup {
-  const rows = checks.map(
-    ({
-      name,
-      outcome,
-      detail,
-      coverage,
-    }) => html`<tr><td>${badge(outcome)}</td><td class="name">${name}</td><td class="wide">${withCode(checkText({ detail, coverage }))}</td></tr>
+  const isOfUser = ({ kind }: CheckResult) => Number(kind === 'probe' || kind === 'action');
+  const rows = checks
+    .toSorted((a, b) => isOfUser(b) - isOfUser(a))
+    .map(
+      ({
+        name,
+        outcome,
+        detail,
+        coverage,
+      }) => html`<tr><td>${badge(outcome)}</td><td class="name">${shownName(name)}</td><td class="wide">${withCode(checkText({ detail, coverage }))}</td></tr>
 `,
-  );
+    );
   return table(['Outcome', 'Check', 'Result'], rows);
 }
 
-function stepTable(steps: readonly ShownStep[], startMs: number): Markup {
+function stepTable(steps: readonly TimelineRow[], startMs: number): Markup {
   const rows = steps.map(
     (
       step,
-    ) => html`<tr><td class="time">${clockText(step.startMs - startMs)}</td><td><code>${step.text}</code></td><td class="wide">${step.outcome === 'passed' ? null : html`${badge(step.outcome)} `}${step.detail}</td></tr>
+    ) => html`<tr><td class="time">${clockText(step.atMs - startMs)}</td><td><code>${shownName(step.text)}</code></td><td class="wide">${step.outcome === 'passed' ? null : html`${badge(step.outcome)} `}${step.detail}</td></tr>
 `,
   );
-  return table(['At', 'Step', 'What happened'], rows);
+  return table(['At', 'What', 'Result'], rows);
 }
 
 function faultTable(faults: readonly FaultBand[], startMs: number): Markup {

@@ -16,6 +16,7 @@ import {
   outputTitle,
   rerunCommand,
   rerunPlace,
+  shownName,
 } from './causes.ts';
 import { warningsClause } from './headline.ts';
 import { hasCluster, leadershipText, type Story } from './story.ts';
@@ -54,7 +55,7 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
 function failureText(check: Cause, result: ScenarioResult): string {
   const { name, outcome, witness } = check;
   const detail = [check.detail, ...causeNotes(check, result)].join('; ');
-  const text = `**${inline(name)}** ${outcome === 'failed' ? 'failed' : 'is inconclusive'}: ${inline(detail)}`;
+  const text = `**${inline(shownName(name))}** ${outcome === 'failed' ? 'failed' : 'is inconclusive'}: ${inline(detail)}`;
   return witness.length === 0 ? text : `${text}\n\n${fenced(timeAxis(sinceStart(witness, result)).join('\n'), 'text')}`;
 }
 

@@ -16,14 +16,19 @@ export interface CallSequence {
 }
 
 export interface SequenceCall {
+  /** The position in an execution without faults. The calls that it lacks get the numbers after its last. */
   readonly number: number;
+  /** An execution without faults does not make this call, as with a retry. */
+  readonly isExtra?: true;
+  /** How many calls before this one a long sequence leaves out. Absent if none. */
+  readonly omitted?: number;
   readonly caller: string;
   readonly server: string;
   readonly label: string;
   readonly hasResponse: boolean;
   readonly fault?: { readonly phase: CallPhase; readonly text: string };
   readonly isRead?: true;
-  /** The number of the first call of its transaction. */
+  /** The position of the first call of its transaction in this execution. */
   readonly transaction?: number;
   /** What has taken effect with it, in words. */
   readonly committed?: string;
@@ -35,11 +40,13 @@ const faultsMax = 10;
 const transactionStart = /^(?:begin|start|multi)\b/i;
 const transactionEnd = /\b(?:commit|end|rollback|abort|exec|discard)$/i;
 
+/** `usual` are the calls of an execution without faults. */
 export function sequenceOf(
   action: string,
   sites: readonly CallSite[],
   reported: string,
   writes?: WriteComparison,
+  usual = sites,
 ): CallSequence {
   const hits = sites.filter(({ call }) => call.effect !== undefined).slice(0, faultsMax);
   const commits = new Set(
@@ -54,13 +61,19 @@ export function sequenceOf(
     number > sites.length - callsAtEachEnd ||
     hits.some((hit) => Math.abs(hit.number - number) <= 2);
   const transactions = transactionsOf(sites);
-  const calls = sites.filter(isShown).map((site): SequenceCall => {
+  const numbers = new Map(usual.map(({ id, number }) => [id, number]));
+  const numberOf = ({ id }: CallSite) => numbers.getOrInsert(id, numbers.size + 1);
+  const calls = sites.filter(isShown).map((site, at, shown): SequenceCall => {
+    const number = numberOf(site);
+    const omitted = site.number - (shown[at - 1]?.number ?? 0) - 1;
     const { caller, server, label, responseBytes, effect, committed = [], executed = [] } = site.call;
     const transaction = transactions.get(site);
     const isRead =
       site.call.access === 'read' && !transactionStart.test(label) && executed.length + committed.length === 0;
     return {
-      number: site.number,
+      number,
+      ...(number > usual.length && { isExtra: true }),
+      ...(omitted > 0 && { omitted }),
       caller,
       server,
       label,

@@ -11,6 +11,7 @@ import type { Milestone } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { CallSequence } from './call-sequence.ts';
 import type { DiskResult } from './disk-result.ts';
+import type { Latency } from './latencies.ts';
 import type { Race, RaceCode } from './race.ts';
 import type { AtomicCode, WriteComparison } from './write-comparison.ts';
 import type { WrongAnswers } from './wrong-answers.ts';
@@ -48,6 +49,10 @@ export interface ScenarioResult {
   readonly probes?: readonly ProbeResult[];
   /** When each action has run. Absent if none has. */
   readonly actionSpans?: readonly ActionSpan[];
+  /** The kills and crashes of processes, in their order. Absent if there are none. */
+  readonly exits?: readonly ProcessExit[];
+  /** In a sweep, whose stack serves many trials: the time of the last trial, or of the trial that has failed. */
+  readonly trialSpan?: Span;
   /** When the run began to heal the faults that its steps had left active. Absent if the run has ended earlier. */
   readonly finalHealMs?: number;
   /** The faults in the order in which they began. Absent if the scenario could not run. */
@@ -126,6 +131,17 @@ export interface FaultPeriod extends Span {
   readonly partOf?: { readonly id: number; readonly command: string };
 }
 
+/** An exit that a fault has caused, or that nobody has requested. */
+export interface ProcessExit {
+  readonly process: string;
+  readonly atMs: number;
+  readonly cause: 'fault' | 'crash';
+  /** Such as `exited with code 1`. */
+  readonly text: string;
+  /** When the process was started again. Absent if it has stayed down. */
+  readonly restartedMs?: number;
+}
+
 /** A probe, and the time in which it ran. */
 export interface ProbeResult extends Span {
   readonly name: string;
@@ -135,6 +151,8 @@ export interface ProbeResult extends Span {
   readonly bad: readonly Span[];
   /** Absent for a probe of output. */
   readonly responses?: ResponseCounts;
+  /** The slowest attempt of each interval. Absent for a probe of output. */
+  readonly latencies?: readonly Latency[];
   /** The wrong responses that have not failed the probe. Absent if there were none, or if the probe sets `invariant`. */
   readonly excused?: WrongAnswers | undefined;
 }
@@ -142,6 +160,8 @@ export interface ProbeResult extends Span {
 /** An action, from its first execution to its last. */
 export interface ActionSpan extends Span {
   readonly name: string;
+  /** Each series of successful executions without a pause between them. */
+  readonly good: readonly Span[];
   /** Each series of failed executions, and the time in which executions have lacked their writes. */
   readonly bad: readonly Span[];
 }
@@ -199,6 +219,8 @@ export interface StepResult {
   readonly failover?: { readonly cluster: string; readonly electionMs: number | null };
   /** On the clock of the history. */
   readonly startMs: number;
+  /** When the step's fault began. A fault step first waits for the application. */
+  readonly injectedMs?: number;
   /** When the step was done and, if it was a fault, healed. */
   readonly endMs: number;
   readonly outcome: Outcome;
@@ -367,6 +389,11 @@ export function concernOf({
 /** Returns the detail of a check, followed by its counts. */
 export function checkText({ detail, coverage }: Pick<CheckResult, 'detail' | 'coverage'>): string {
   return coverage.length === 0 ? detail : `${detail} [${countsText(coverage)}]`.trimStart();
+}
+
+/** Returns the time at which the terminal and the report show a step. */
+export function stepMs({ startMs, injectedMs }: Pick<StepResult, 'startMs' | 'injectedMs'>): number {
+  return injectedMs ?? startMs;
 }
 
 export function moment(atMs: number): Span {

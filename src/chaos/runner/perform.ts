@@ -39,6 +39,7 @@ import { MemberSteps } from './clusters/member-steps.ts';
 import { excuseMissedProgress } from './context/missed-progress.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes } from './crashes/crashes.ts';
+import { Exits } from './crashes/exits.ts';
 import { FaultWatch } from './faults/fault-watch.ts';
 import { topologyOf } from './faults/observed-run.ts';
 import { FaultTimeline } from './faults/timeline.ts';
@@ -87,7 +88,7 @@ export async function perform(
 ): Promise<Redacted<ScenarioResult> | 'retry' | null> {
   const { program, interrupted, redactor, viewer } = request;
   const startMs = clock.monotonicMs();
-  request.progress.start?.();
+  request.progress.start?.(startMs);
   const recording = await openRecording({
     file: recordingFileOf(request),
     observer: run.observer,
@@ -146,6 +147,7 @@ class ScenarioRun {
   readonly #members: MemberSteps;
   readonly #actions: Actions;
   readonly #crashes: Crashes;
+  readonly #exits: Exits;
   readonly #disks: Disks;
   readonly #probes: Probes;
   readonly #checkList: readonly Check[];
@@ -183,6 +185,7 @@ class ScenarioRun {
     this.#startMs = startMs;
     const faults = new FaultWatch(run.observer, clock, new FaultTimeline(() => run.faults.absentMembers));
     this.#crashes = new Crashes(run, logs, clock, faults.timeline, (process) => this.#startup.restartWithTls(process));
+    this.#exits = new Exits(run, clock, faults.timeline);
     this.#disks = new Disks(run, request.scenario.listsFileCalls === true);
     this.#context = new StepContext({
       run,
@@ -510,7 +513,8 @@ class ScenarioRun {
   }
 
   result(checks: readonly CheckResult[] = this.#checks): ScenarioResult {
-    const { shownTrial, spans: actionSpans } = this.#actions;
+    const { shownTrial, spans: actionSpans, trialSpan } = this.#actions;
+    const exits = this.#exits.all;
     const { scenario, file, seed, flags } = this.#request;
     const steps = this.#steps.results.map((step) => {
       const loss = step.outcome === 'failed' ? this.#lossBefore(step.endMs) : null;
@@ -540,6 +544,8 @@ class ScenarioRun {
       checks,
       probes: this.#probes.results,
       ...(actionSpans.length > 0 && { actionSpans }),
+      ...(exits.length > 0 && { exits }),
+      ...(trialSpan && { trialSpan }),
       ...(this.#finalHealMs !== undefined && { finalHealMs: this.#finalHealMs }),
       faults: this.#context.faults.periods,
       ...(electionTimeoutMs !== null && { electionTimeoutMs }),

@@ -107,7 +107,7 @@ export function recordingFileOf({ folder }: Pick<ScenarioRequest, 'folder'>): st
 /** Is told about the progress of a scenario. */
 export interface ProgressListener {
   /** The clock of the run starts, from which the messages of steps and checks count. */
-  start?(): void;
+  start?(startMs: number): void;
   /** Something has begun that may take a while. `line` is 0 if the activity is no step. */
   begin(text: string, line: number): void;
   /** A step with the key `say` begins. */

@@ -9,7 +9,7 @@ import { Findings } from './findings.ts';
 import { lacksEvidence, precedesFaults, type Ran } from './lab.ts';
 import { TrialLedger } from './ledger.ts';
 import type { BatchPhase, Entry, Proposal, Sighting, Suspects } from './phase.ts';
-import type { Job, Priority } from './scheduler.ts';
+import type { Priority } from './scheduler.ts';
 import { sightedSymptoms } from './sighted-symptoms.ts';
 import { decidedMs } from './symptom.ts';
 import { passedCounts } from './totals.ts';
@@ -48,9 +48,10 @@ export class BatchDriver implements Driver {
       repeat: (trial, sighting, priority) =>
         dispatcher.repeat(
           { ...phase.scriptOf(trial), consistency: sighting.ran.consistency },
-          repetitionJob(priority, this.#repetitionMs(trial, sighting)),
+          repetitionJob(priority, this.#repetitionMs(trial, sighting), phase.wording.describe(trial).description),
         ),
-      replay: (script, priority) => dispatcher.repeat(script, repetitionJob(priority, deadline.startupMs)),
+      replay: (script, priority) =>
+        dispatcher.repeat(script, repetitionJob(priority, deadline.startupMs, 'the scenario of an earlier search')),
     });
   }
 
@@ -162,11 +163,6 @@ export class BatchDriver implements Driver {
     return ledger.entries.some((entry) => (phase.pastCrash?.(entry) ?? entry.trial) !== entry.trial);
   }
 
-  status(): string {
-    const { confirming } = this.#findings;
-    return `${this.phase.wording.progress(this.ledger.entries)}; ${this.#running.size} running${confirming === 0 ? '' : `, ${confirming} to confirm`}`;
-  }
-
   get #mayStartTrials(): boolean {
     return this.problem === null && this.#options.deadline.leftForStepsMs() > 0;
   }
@@ -186,6 +182,7 @@ export class BatchDriver implements Driver {
       expectedMs: this.#stackMs(batch.flatMap(({ trial }) => trial)),
       mostlyWaits: candidates.map(({ trial }) => phase.expectedMs(trial)).some((ms) => ms >= waitingMs && ms <= leftMs),
       run: () => this.#try(batch),
+      activity: () => batch.map(({ trial }) => phase.wording.describe(trial).description).join('; '),
     };
   }
 
@@ -285,6 +282,7 @@ export class BatchDriver implements Driver {
 }
 
 /** The outcome must not wait for an idle machine, so only an improvement needs idle CPU time. */
-function repetitionJob(priority: Priority, expectedMs: number): Job {
-  return { priority, expectedMs, mostlyWaits: priority !== 'improvement' };
+function repetitionJob(priority: Priority, expectedMs: number, description: string): Omit<RunnableJob, 'run'> {
+  const activity = () => `repeating a failure: ${description}`;
+  return { priority, expectedMs, mostlyWaits: priority !== 'improvement', activity };
 }

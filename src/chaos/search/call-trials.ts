@@ -45,12 +45,12 @@ export function commitLines({
       if (outcome === 'failed' && finding !== null && files.includes(finding) && done > 0 && done < commits.length)
         gaps.set(done, { file: finding, missing: new Set([...(gaps.get(done)?.missing ?? []), ...missing]) });
     }
-    const lines = commits.flatMap(({ server, committed }, at) => {
+    const lines = commits.flatMap(({ number, server, committed }, at) => {
       const gap = gaps.get(at);
       return [
         ...(gap ? [`     ✗ unsafe gap  ${gap.file}  missing ${[...gap.missing].join(', ')}`] : []),
         ...(gap || (judged.has(at) && (at === 0 || !undecided.has(at))) ? [] : ['     – no verdict']),
-        `  ${at + 1}. ${server}: ${committed}`,
+        `  call ${number} to ${server}: ${committed}`,
       ];
     });
     return gaps.size === 0 ? [] : [`the commits of ${actionPhrase(action)}:`, ...lines];

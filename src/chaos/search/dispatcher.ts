@@ -8,6 +8,8 @@ export interface RunnableJob extends Job {
   /** The phase whose time it uses. */
   readonly phase?: Phase;
   run(share: Share): Promise<void>;
+  /** Says what the running job does now, such as "db restarts". */
+  activity(): string;
 }
 
 /** The time that an exclusive job may use. */
@@ -45,6 +47,11 @@ export class Dispatcher {
     this.#deadline = deadline;
   }
 
+  /** What each running job does now. */
+  get activities(): readonly string[] {
+    return [...this.#running].map((job) => job.activity());
+  }
+
   /** Resolves when no job is left. After an error it starts only repetitions, and then rejects with that error. */
   async run(source: JobSource): Promise<void> {
     for (;;) {
@@ -67,7 +74,7 @@ export class Dispatcher {
   }
 
   /** Queues a repetition. Resolves to null if it has no verdict, or if the time that is left is too short to start it. */
-  repeat(script: Script, job: Job): Promise<Ran | null> {
+  repeat(script: Script, job: Omit<RunnableJob, 'run'>): Promise<Ran | null> {
     return new Promise((resolve, reject) => {
       const repetition: Repetition = {
         ...job,

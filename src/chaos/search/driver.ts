@@ -55,7 +55,6 @@ export interface Driver {
    * out.
    */
   readonly unrunSequences?: readonly Entry[];
-  status(): string;
 }
 
 /** Says why a run has not passed. The step of an action only points to a check. */

@@ -15,8 +15,9 @@ import { FindingList, type FindingListener } from './finding-list.ts';
 import type { Lab, Ran } from './lab.ts';
 import { LiveDriver } from './live-driver.ts';
 import type { Phase } from './phase.ts';
+import type { SearchProgress, Standing } from './progress.ts';
 import { withLaterRun } from './reach.ts';
-import { type ResultFields, resultFieldsOf } from './result-fields.ts';
+import { type ResultFields, resultFieldsOf, standingOf } from './result-fields.ts';
 import { checkSideBySide, type JobLimit, type SideBySide } from './side-by-side.ts';
 import { crowdedText } from './time-advice.ts';
 import { addRun, noTotals } from './totals.ts';
@@ -64,7 +65,7 @@ export class SearchEngine {
   readonly #errors: string[] = [];
   readonly #isSlowToStart: boolean;
   #totals = noTotals;
-  #active: Driver | undefined;
+  #hasBegunTrials = false;
   #isPlanned = false;
   #hasAdvisedOnTime = false;
   #hasAnnouncedKills = false;
@@ -106,8 +107,9 @@ export class SearchEngine {
     return this.#drivers.filter((driver) => driver instanceof BatchDriver);
   }
 
-  status(): string {
-    return this.#active?.status() ?? 'planning';
+  /** Returns what the result would have now, and what runs. */
+  progress(): Pick<SearchProgress, keyof Standing | 'running'> {
+    return { ...standingOf(this.#drivers, this.#list.records), running: this.#dispatcher.activities };
   }
 
   /** Lets each phase propose its trials, and runs no trial. */
@@ -183,7 +185,12 @@ export class SearchEngine {
   #jobs(): readonly RunnableJob[] {
     this.#goPastCrash();
     // The survey also runs after the deadline, because its phases then say what a pass lacks.
-    const survey: RunnableJob = { priority: 'survey', expectedMs: surveyedMs, run: () => this.#addSurveyedPhases() };
+    const survey: RunnableJob = {
+      priority: 'survey',
+      expectedMs: surveyedMs,
+      run: () => this.#addSurveyedPhases(),
+      activity: () => 'a run that lists the file calls',
+    };
     const ofDrivers = this.#drivers.flatMap((driver) => this.#jobOf(driver) ?? []);
     return [...ofDrivers, ...(this.#survey === 'waiting' ? [survey] : [])].map((job) => this.#afterSideBySide(job));
   }
@@ -194,7 +201,7 @@ export class SearchEngine {
     return {
       ...job,
       run: (share) => {
-        this.#active = driver;
+        this.#hasBegunTrials = true;
         this.#adviseOnTime();
         return job.run(share);
       },
@@ -209,9 +216,9 @@ export class SearchEngine {
     const { jobLimit, deadline } = this.#options;
     const isKnown = this.#sideBySide !== undefined || jobLimit === undefined || jobLimit.jobs === 1;
     if (isKnown || job.isExclusive || deadline.leftForStepsMs() === 0) return job;
-    if (job.priority === 'first' && this.#isSlowToStart && this.#active === undefined)
-      return { ...job, isExclusive: true };
-    return { ...job, isExclusive: true, run: () => this.#checkSideBySide(jobLimit) };
+    if (job.priority === 'first' && this.#isSlowToStart && !this.#hasBegunTrials) return { ...job, isExclusive: true };
+    const activity = () => 'two runs without faults, side by side';
+    return { ...job, isExclusive: true, run: () => this.#checkSideBySide(jobLimit), activity };
   }
 
   async #checkSideBySide(jobLimit: JobLimit): Promise<void> {

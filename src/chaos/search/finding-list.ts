@@ -10,13 +10,8 @@ export type Replay = (script: Script) => Promise<Ran | null>;
 export interface FindingListener {
   /** Writes the scenario of a failure, in place of the scenario of `previous`. */
   save(failure: Failure, phase: Phase, previous?: Finding): Finding;
-  /** The finding does not fail the search yet, and is about to be repeated. `failure` has the suspected moves. */
-  sighted?(finding: Finding, failure: Failure, phase: Phase): void;
-  /**
-   * The finding fails the search, or its repetitions have ended. `shown` is the finding's form at the last call, if
-   * any.
-   */
-  found?(finding: Finding, shown: Finding | undefined): void;
+  /** The finding fails the search, or its repetitions have ended. May be called twice for one finding. */
+  found?(finding: Finding): void;
   /** Removes the scenario. */
   withdraw?(finding: Finding, reason: string): void;
   /** Is awaited before the last `save`, to look for a scenario of an earlier search that still fails for the same cause. */
@@ -29,7 +24,8 @@ export interface FindingRecord {
   phase: Phase;
   failure: Failure;
   finding: Finding;
-  shown?: Finding;
+  /** The listener has been told of the finding. */
+  isPublished: boolean;
   /** The finding's repetitions have ended. */
   isFinal: boolean;
   /** The trials that the finding stands for, of any phase. */
@@ -57,14 +53,9 @@ export class FindingList {
     return [...this.#records].sort((a, b) => isInDoubt(a) - isInDoubt(b) || bySeverity(a.finding, b.finding));
   }
 
-  /**
-   * Saves a failure that is about to be repeated. Of the failure's moves, the moves in `suspected` probably cause the
-   * failure.
-   */
-  addDraft(failure: Failure, phase: Phase, suspected: Failure['trial']): FindingRecord {
-    const record = this.#add(failure, phase, false);
-    if (record.shown === undefined) this.#listener.sighted?.(record.finding, { ...failure, trial: suspected }, phase);
-    return record;
+  /** Saves a failure that is about to be repeated. */
+  addDraft(failure: Failure, phase: Phase): FindingRecord {
+    return this.#add(failure, phase, false);
   }
 
   addFinal(failure: Failure, phase: Phase): FindingRecord {
@@ -118,16 +109,21 @@ export class FindingList {
   }
 
   #add(failure: Failure, phase: Phase, isFinal: boolean): FindingRecord {
-    const record = { phase, failure, finding: this.#listener.save(failure, phase), isFinal, trials: new Set<Entry>() };
+    const finding = this.#listener.save(failure, phase);
+    const record = { phase, failure, finding, isFinal, isPublished: false, trials: new Set<Entry>() };
     this.#records.add(record);
     this.#publish(record);
     return record;
   }
 
   #publish(record: FindingRecord): void {
-    if (record.isFinal || (record.shown === undefined && failsSearch(record.finding))) {
-      this.#listener.found?.(record.finding, record.shown);
-      record.shown = record.finding;
+    const { finding, phase, isFinal, isPublished } = record;
+    // The draft of a live phase is named after all trials of its stack, and is shrunk at once. In a batch phase, the
+    // repetitions may wait until the end of the search.
+    const hasTitle = phase.type === 'batch' || finding.fix?.shared !== undefined;
+    if (isFinal || (!isPublished && hasTitle && failsSearch(finding))) {
+      this.#listener.found?.(finding);
+      record.isPublished = true;
     }
     this.#applyLimit();
   }

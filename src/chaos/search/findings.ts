@@ -60,8 +60,6 @@ interface Resolution {
 export class Findings {
   /** Why the phase cannot go on, or null. */
   problem: string | null = null;
-  /** How many causes are being repeated. */
-  confirming = 0;
   readonly #options: FindingsOptions;
   readonly #ledger: TrialLedger;
   readonly #list: FindingList;
@@ -138,11 +136,9 @@ export class Findings {
     this.#saveDraft(sighting);
     /** The other failures that the repetitions show. */
     const others: Sighting[] = [];
-    this.confirming++;
     const done = this.#confirmUnlessKnown(sighting, cause, others).finally(() => {
       cause.confirmation = undefined;
       cause.rival = undefined;
-      this.confirming--;
     });
     cause.confirmation = { phase, done };
     const resolution = await done;
@@ -158,7 +154,7 @@ export class Findings {
   #saveDraft(sighting: Sighting): void {
     if (this.#reportedLike(sighting) !== undefined || this.#list.hasEnough) return;
     const failure = unconfirmed(sighting, sighting.history);
-    this.#causeOf(sighting).draft ??= this.#list.addDraft(failure, this.#options.phase, sighting.trial);
+    this.#causeOf(sighting).draft ??= this.#list.addDraft(failure, this.#options.phase);
   }
 
   /** Without a finding that has the same cause, the reason is that the failure needs no fault. */

@@ -120,7 +120,14 @@ export class LiveDriver implements Driver {
       return this.#work(priority, share).finally(() => (this.#isWorking = false));
     };
     const isExclusive = !this.#options.worksSideBySide();
-    return { phase: this.phase, priority, expectedMs: this.neededMs(), isExclusive, run };
+    return {
+      phase: this.phase,
+      priority,
+      expectedMs: this.neededMs(),
+      isExclusive,
+      run,
+      activity: () => this.#activity,
+    };
   }
 
   #hasWork(tier: Tier): boolean {
@@ -167,14 +174,12 @@ export class LiveDriver implements Driver {
     return trialsMs + Math.max(phase.closingMs(moves), this.#hasWatched ? 0 : phase.watchMs);
   }
 
-  status(): string {
-    return [this.phase.wording.progress(this.ledger.entries), this.#activity].filter((text) => text !== '').join('; ');
-  }
-
-  /** An empty `activity` stands for the trials themselves. */
-  #begin(activity: string): void {
-    this.#activity = activity;
-    this.#options.deadline.spendOn(activity || `trials of ${this.phase.wording.name}`);
+  /** An empty `activity` stands for the trials themselves. `trial` is what the activity is about. */
+  #begin(activity: string, trial: Entry['trial'] = []): void {
+    const { wording } = this.phase;
+    const subject = trial.length === 0 ? '' : wording.describe(trial).description;
+    this.#activity = [activity, subject].filter((text) => text !== '').join(': ');
+    this.#options.deadline.spendOn(activity || `trials of ${wording.name}`);
   }
 
   async #runStack(allowance: Allowance | null, purpose: Purpose): Promise<void> {
@@ -263,7 +268,7 @@ export class LiveDriver implements Driver {
   async #perform(stack: LiveStack, snapshot: Snapshot, entry: Entry, journal: Journal): Promise<void> {
     const { ledger } = this;
     const { clock } = this.#options.deadline;
-    this.#begin('');
+    this.#begin('', entry.trial);
     const isOptional = !ledger.urgent.includes(entry);
     ledger.start(entry);
     journal.current = entry;
@@ -348,7 +353,7 @@ export class LiveDriver implements Driver {
   async #confirmInPlace(entry: Entry, ran: Ran, repeat: RepeatInPlace): Promise<void> {
     const [symptom] = ran.symptoms;
     invariant(symptom !== undefined, 'a violation is a failed check');
-    this.#begin('repeating a failure');
+    this.#begin('repeating a failure', entry.trial);
     this.#repeatInPlace = repeat;
     try {
       await this.#findings.followUp(
@@ -378,7 +383,7 @@ export class LiveDriver implements Driver {
     // A violation ends a stack before the checks for late damage, so the violation could hide a second bug in the
     // earlier trials.
     this.ledger.putBack(current === null ? begun.slice(cleared) : begun);
-    this.#begin('repeating a failure on a fresh stack');
+    this.#begin('repeating a failure on a fresh stack', suspect?.trial);
     const sighting = { trial: suspect?.trial ?? history, history, ran, isDelayed: current === null };
     await Promise.all(
       sightedSymptoms(ran.symptoms).map((sighted) =>

@@ -1,20 +1,21 @@
 /** The report of a search: one HTML page that begins with the things to fix. Pure. */
 
-import { basename, isAbsolute } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { basename } from 'node:path';
 import { counted } from '../../base/english.ts';
 import { qualifierLine, textsOf } from '../../base/qualifier.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
 import { rerunPlace } from '../evidence/causes.ts';
+import { commandBlock } from '../evidence/command-block.ts';
 import { warningsClause } from '../evidence/headline.ts';
 import { type Content, html, type Markup, trusted, withCode } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
 import { actionPhrase } from '../scenario/from-commands.ts';
 import { callGrid, commitLines } from './call-trials.ts';
 import { databaseTable } from './database-table.ts';
-import { anchorOf, type Item, itemOf, itemsOf } from './items.ts';
-import { baselineLines, causeLines, evidenceLines, itemsText, itemTitle, namedTrials, questionText } from './report.ts';
+import { anchorOf, type Item, itemOf, itemsOf, itemsText, itemTitle, leadingFinding } from './items.ts';
+import type { ManualSection } from './manual-section.ts';
+import { baselineLines, causeLines, evidenceLines, namedTrials, questionText } from './report.ts';
 import { type Exploration, type Finding, rateText, runCommand, type TrialResult, warningsAndHints } from './result.ts';
 import { countsLine, totalsLines } from './totals.ts';
 
@@ -34,11 +35,19 @@ const style = `
 .item details details{margin-left:1rem}.item ul{margin:.25rem 0;padding-left:1.25rem}
 .grid a{display:block;text-decoration:none}:target{outline:2px solid var(--lead);outline-offset:.25rem}
 .grid td,.grid th+th{text-align:center}.grid tbody th{font-weight:400}.grid .failed{background:var(--gap)}
-.grid{overflow-wrap:normal}.scrolls{overflow-x:auto}
+.grid{overflow-wrap:normal}
+.manual{padding-left:1rem;border-left:3px solid var(--line)}.manual p{margin:.5rem 0}
 `;
 
+export interface SearchPage extends Exploration {
+  /** The folder of the page, relative to the project. Null if it is outside the project. */
+  readonly evidencePath: string | null;
+  /** The sections that the fixes refer to, by their `manual`. The reader may have no installation. */
+  readonly sections: ReadonlyMap<string, ManualSection>;
+}
+
 /** The page links to the evidence of runs, whose folders are beside the page. */
-export function explorationHtml(result: Exploration): string {
+export function explorationHtml(result: SearchPage): string {
   const { project, outcome, seed, learned, summary, trials } = result;
   const items = itemsOf(result.findings);
   const qualifiers = warningsAndHints(result);
@@ -93,7 +102,7 @@ function folded(title: Content, content: Content): Markup {
 }
 
 /** A finding without a fix has only its details, so they are not folded. */
-function itemSection(item: Item, result: Exploration): Markup {
+function itemSection(item: Item, result: SearchPage): Markup {
   const { number, findings, triggers } = item;
   const [first] = findings;
   const { fix } = first;
@@ -102,13 +111,14 @@ function itemSection(item: Item, result: Exploration): Markup {
     return html`<section class="item" id="${anchorOf(item)}">${heading}${findingDetails(first, result)}</section>\n`;
 
   const evidence = evidenceLines(item);
+  const manual = result.sections.get(fix.manual ?? '');
   const details = findings.map((finding) => findingDetails(finding, result, findings.length > 1));
   return html`<section class="item" id="${anchorOf(item)}">${heading}
 <p>${fix.harm}</p>
 ${evidence.length === 0 ? null : html`<pre class="output">${evidence.join('\n')}</pre>`}
 <p><b>Fix:</b> ${fix.remedy}.</p>
-${fix.manual === undefined ? null : html`<p class="note">See ${manualLink(fix.manual)}.</p>`}
-${rerun(findings, result)}
+${rerun(leadingFinding(item), result)}
+${manual === undefined ? null : folded(`From the manual: ${manual.title}`, html`<div class="manual">${manual.body}</div>`)}
 ${folded(
   `${counted(Math.max(1, triggers.length), 'trigger')}, in ${counted(findings.length, 'scenario')}`,
   html`<ul>${triggers.map((trigger) => html`<li>${trigger}</li>`)}</ul>
@@ -116,29 +126,31 @@ ${findings.length === 1 ? details : findings.map(({ title }, at) => folded(title
 )}</section>\n`;
 }
 
-/** A browser shows the page of the manual as text, so the link has no section. */
-function manualLink(manual: string): Content {
-  if (!isAbsolute(manual)) return manual;
-  const page = pathToFileURL(manual.slice(0, manual.lastIndexOf('.md') + '.md'.length));
-  return html`<a href="${page.href}">${manual.slice(manual.lastIndexOf('/docs/') + 1)}</a>`;
+function rerun(finding: Finding, result: SearchPage): Markup {
+  const { file, evidence } = finding;
+  const { evidencePath, folder, qualifiers } = result;
+  return html`${commandBlock({
+    command: runCommand([finding], result),
+    folder,
+    needs: evidencePath === null ? { type: 'scenario', path: file } : { type: 'evidence', path: evidencePath },
+    links: [
+      ...(evidence === null ? [] : [{ href: pageOf(evidence), text: 'trial and its timeline' }]),
+      { href: `found/${encodeURIComponent(basename(file))}`, text: 'scenario' },
+    ],
+  })}${textsOf(qualifiers, 'incomplete-scenario').map((text) => html`<p class="note">But ${text}.</p>`)}`;
 }
 
-function rerun(findings: readonly Finding[], result: Exploration): Markup {
-  return html`<pre class="command">${runCommand(findings, result)}</pre>
-<p class="note">This repeats it${rerunPlace(result)}.${textsOf(result.qualifiers, 'incomplete-scenario').map((text) => ` But ${text}.`)}</p>`;
-}
-
-function findingDetails(finding: Finding, result: Exploration, hasCommand = true): Markup {
-  const { detail, faults, file, evidence } = finding;
+function findingDetails(finding: Finding, result: SearchPage, hasCommand = true): Markup {
+  const { detail, faults } = finding;
   const alike = namedTrials(finding);
   const cause = causeLines(finding);
   const whole = [...(finding.diagram ?? []), ...(finding.disk ?? [])];
   return html`${(finding.writes ?? finding.race) === undefined ? html`<p>${withCode(detail)}</p>` : null}
-${hasCommand ? rerun([finding], result) : null}
+${hasCommand ? rerun(finding, result) : null}
 ${cause.length === 0 ? null : html`<pre>${cause.join('\n')}</pre>`}
 ${whole.length === 0 ? null : folded('All operations and file calls', html`<pre>${whole.join('\n')}</pre>`)}
 ${finding.calls === undefined ? null : callDiagram(finding.calls)}
-<p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)} · <a href="found/${encodeURIComponent(basename(file))}">scenario</a> · ${linked(evidence, 'evidence')}</p>
+<p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)}</p>
 ${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join('; ')}</p>`}`;
 }
 
@@ -174,5 +186,9 @@ function trialRow({ trial, at }: NumberedTrial, items: readonly Item[]): Markup 
 }
 
 function linked(evidence: string | null, content: Content): Content {
-  return evidence === null ? content : html`<a href="${basename(evidence)}/report.html">${content}</a>`;
+  return evidence === null ? content : html`<a href="${pageOf(evidence)}">${content}</a>`;
+}
+
+function pageOf(evidence: string): string {
+  return `${basename(evidence)}/report.html`;
 }

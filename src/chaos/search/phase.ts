@@ -138,11 +138,8 @@ export interface Wording<Move> {
   explain(failure: Failure<Move>): FailureText;
   /** Returns the fix that depends on the faults, if one is known. `fix.ts` has the fixes for wrong writes. */
   fixOf?(failed: Failed<Move>): Fix | undefined;
-  /** Returns the faults that were injected before a failure. The default is all faults of the failure's trial. */
-  faultsOf?(failure: Failure<Move>): string;
   /** Returns the lines that introduce newly planned trials. */
   announce(added: readonly Entry<Move>[]): readonly string[];
-  progress(entries: readonly Entry<Move>[]): string;
   /** Returns whole sentences, whose lists have at most `namesMax` names. */
   summary(entries: readonly Entry<Move>[], namesMax: number): readonly string[];
 }
@@ -157,7 +154,6 @@ export interface Limits {
   /** What the user must answer before the search can pass. */
   readonly questions?: readonly Question[];
   readonly sequences?: Exploration['extent']['sequences'];
-  readonly databases?: Exploration['databases'];
 }
 
 /** The members of a phase itself plan its trials. */
@@ -168,7 +164,10 @@ interface CommonPhase<Move> {
   readonly wording: Wording<Move>;
   /** Is called with each run of the search, also the runs of other phases. */
   observe?(ran: Ran, script: Script): void;
+  /** Is called only when the search has ended. */
   limits?(entries: readonly Entry<Move>[]): Limits;
+  /** Returns the phase's rows of the table of databases, at any time. */
+  databases?(entries: readonly Entry<Move>[]): Exploration['databases'];
   termsOf(move: Move): Terms;
   scriptOf(trial: readonly Move[]): Script;
   /** Estimates the trial's duration, without the start and the end of its stack. */

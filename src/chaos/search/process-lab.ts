@@ -42,6 +42,7 @@ import { derivedText } from '../scenario-file.ts';
 import { isSlowToStop } from '../slow-stop.ts';
 import type { Deadline } from './deadline.ts';
 import type { Drive, Lab, OnCutOff, Purpose, Ran, Room, Script } from './lab.ts';
+import { ownResultOf } from './own-result.ts';
 import { Slots } from './slots.ts';
 import { consistencyOf, type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
@@ -186,7 +187,7 @@ export class ProcessLab implements Lab {
       for (const line of logs.flatMap(({ lines }) => lines)) this.#usualShapes.add(shapeOf(line));
     const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.size > 0;
     if (!isKept) rmSync(folder, { recursive: true });
-    if (hasFailed) this.#pages.set(folder, { result, place: { isOfSearch: true } });
+    if (hasFailed) this.#pages.set(folder, { result: ownResultOf(result), place: { isOfSearch: true } });
     const consistency = script.consistency ?? subject.consistency ?? consistencyOf(subject.scenario);
     const ran = { result, symptoms, consistency, logs, evidence: isKept ? folder : null };
     this.violations.record(ran, purpose);
@@ -246,13 +247,13 @@ export class ProcessLab implements Lab {
     this.#writeScenario(file, textOf(performed));
     const cutOff = seen.find((result) => symptomsOf(result).length > 0) ?? null;
     const last = ran.ok ? ran.value : (cutOff ?? seen.at(-1));
-    if (last !== undefined) await writeEvidence(redactor.redact(last), folder, { isOfSearch: true });
+    if (last !== undefined) await writeEvidence(redactor.redact(ownResultOf(last)), folder, { isOfSearch: true });
     for (const [text, trial] of failures) {
       createEvidenceFolder(trial.folder);
       const own = join(trial.folder, 'scenario.yaml');
       this.#writeScenario(own, text);
       const place = { isOfSearch: true, ...(last !== undefined && { sweep: basename(folder) }) };
-      const result = { ...trial.result, name: basename(trial.folder), file: own };
+      const result = { ...ownResultOf(trial.result), name: basename(trial.folder), file: own };
       this.#pages.set(trial.folder, { result, place });
       await writeEvidence(redactor.redact(result), trial.folder, place);
     }

@@ -11,7 +11,7 @@ import { comparisonLines, questionLines } from '../result/write-comparison.ts';
 import { answersFlags, answersLine } from '../scenario/answers.ts';
 import { commitLines } from './call-trials.ts';
 import { databaseLines } from './database-table.ts';
-import { type Item, itemsOf } from './items.ts';
+import { type Item, itemsOf, itemsText, itemTitle, leadingFinding } from './items.ts';
 import {
   type Exploration,
   type Finding,
@@ -43,7 +43,7 @@ export function causeLines({
 }: Finding): readonly string[] {
   return [
     ...(race === undefined ? [] : raceLines(race)),
-    ...(race?.mayRepeat ? [`if both may succeed: ${answersFlags({ mayRepeat: race.mayRepeat })}`] : []),
+    ...mayRepeatLines(race),
     ...(writes === undefined ? [] : comparisonLines(writes)),
     ...(accept === undefined || writes?.isOwnData ? [] : [`if that is intended: ${accept}`]),
     ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
@@ -51,8 +51,16 @@ export function causeLines({
     ...excerptLines(log),
     ...(story?.others ?? []),
     ...(holders === undefined ? [] : [holders]),
-    ...(hint === undefined ? [] : hint.split('\n').map((line, at) => `${at === 0 ? 'hint:' : '     '} ${line}`)),
+    ...hintLines(hint),
   ];
+}
+
+function mayRepeatLines(race: Finding['race']): readonly string[] {
+  return race?.mayRepeat ? [`if both may succeed: ${answersFlags({ mayRepeat: race.mayRepeat })}`] : [];
+}
+
+function hintLines(hint: string | undefined): readonly string[] {
+  return hint?.split('\n').map((line, at) => `${at === 0 ? 'hint:' : '     '} ${line}`) ?? [];
 }
 
 /** The text is indented as code, in which nothing that a program has printed can become markup. */
@@ -133,7 +141,7 @@ export function closingLines(
     ...commitLines(result),
     ...(findings.length === 0 ? [] : ['', ...listLines(itemsOf(findings), true), '']),
     ...databaseLines(result),
-    ...notes.map(({ title, file }) => `note: ${title}  ${file}`),
+    ...notes.flatMap((note) => [`note: ${note.title}  ${note.file}`, ...detailLines(note)]),
     ...questions.map((question) => questionText(question, format)),
     ...next('failed', 'fix the application until this passes', foundFolder),
     ...next('inconclusive', 'see whether this fails again'),
@@ -141,35 +149,41 @@ export function closingLines(
   ];
 }
 
-export function itemsText(items: readonly Item[]): string {
-  return `${counted(items.length, 'thing')} to fix`;
+/** Returns all that is known about an item, with the details and the evidence of each of its findings. */
+export function itemDetails(item: Item, result: Pick<Exploration, 'flags'>): readonly string[] {
+  const { fix } = item.findings[0];
+  return [
+    ...(fix === undefined ? [] : [...fixLines(item, fix), '']),
+    ...item.findings.flatMap((finding) => [
+      findingLine(finding),
+      ...detailLines(finding),
+      ...otherTrialsLines(finding),
+      `  run it again: ${runCommand([finding], result)}`,
+      ...(finding.evidence === null ? [] : [`  evidence: ${finding.evidence}`]),
+      '',
+    ]),
+  ];
 }
 
-/** Returns the title of an item, with what is special about its outcome. */
-export function itemTitle({ title, findings }: Item): string {
-  if (findings[0].outcome === 'inconclusive') return `not confirmed: ${title}`;
-  return findings.every(({ isKnown }) => isKnown) ? `still fails: ${title}` : title;
-}
-
-/** With `explainsWorst`, the first item has all its details if it has no fix, because they have left the screen. */
-function listLines(items: readonly Item[], explainsWorst: boolean): readonly string[] {
+/** With `hasDetails`, an item without a fix has the details of its finding. */
+function listLines(items: readonly Item[], hasDetails: boolean): readonly string[] {
   const lines = items.flatMap((item) => {
     const [first, ...others] = item.findings;
-    const files = `${first.file}${others.length === 0 ? '' : ` and ${others.length} more`}`;
-    const isExplained = explainsWorst && item.number === 1 && first.outcome === 'failed';
+    const files = `${leadingFinding(item).file}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+    const rate = first.outcome === 'failed' || first.runs > 1 ? `  ${rateText(leadingFinding(item))}` : '';
     const brief = first.holders === undefined ? [] : [`  ${first.holders}`];
     const body =
       first.fix === undefined
-        ? [...(isExplained ? detailLines(first) : brief), ...otherTrialsLines(first)]
+        ? [...(hasDetails ? detailLines(first) : brief), ...otherTrialsLines(first)]
         : fixLines(item, first.fix).map((line) => `  ${line}`);
-    return [`${item.number}. ${itemTitle(item)}  ${files}`, ...body.map((line) => ` ${line}`)];
+    return [`${item.number}. ${itemTitle(item)}${rate}  ${files}`, ...body.map((line) => ` ${line}`)];
   });
   return items.length === 0 ? [] : [`${itemsText(items)}${items.length > 1 ? ', the worst first' : ''}:`, ...lines];
 }
 
-function fixLines(item: Item, { harm, remedy, manual }: Fix): readonly string[] {
+function fixLines(item: Item, { shared, harm, remedy, manual }: Fix): readonly string[] {
   const { title, triggers } = item;
-  const [{ severity, accept, writes }] = item.findings;
+  const [{ severity, accept, writes, race, hint }] = item.findings;
   const unnamed = triggers.filter((trigger) => !title.endsWith(trigger));
   const examples = [...unnamed, ...triggers.filter((trigger) => !unnamed.includes(trigger))].slice(0, examplesMax);
   const named = [...examples, ...(triggers.length > examplesMax ? [`and ${triggers.length - examplesMax} more`] : [])];
@@ -178,9 +192,12 @@ function fixLines(item: Item, { harm, remedy, manual }: Fix): readonly string[] 
     ...evidenceLines({ ...item, exceptions: item.exceptions.slice(0, examplesMax) }),
     ...(unnamed.length === 0 ? [] : [`${counted(triggers.length, 'trigger')}: ${named.join('; ')}`]),
     `fix: ${remedy}`,
+    // The hint of a shared fix is about one of its triggers, and stands with that finding in the report.
+    ...(shared === undefined ? hintLines(hint) : []),
     ...(severity === 'wrong-data' && accept !== undefined && !writes?.isOwnData
       ? [`if that is intended: ${accept}`]
       : []),
+    ...mayRepeatLines(race),
     ...(manual === undefined ? [] : [`see ${manual}`]),
   ];
 }
@@ -205,20 +222,13 @@ function otherTrialsLines(finding: Finding): readonly string[] {
   return quoted.length === 0 ? [] : [`  also seen with ${firstOf(quoted, otherTrialsMax)}`];
 }
 
-export function findingLine(finding: Finding, mark = finding.isNote ? 'note:' : trialMarks[finding.outcome]): string {
+function findingLine(finding: Finding): string {
+  const mark = finding.isNote ? 'note:' : trialMarks[finding.outcome];
   return `${mark} ${finding.title}  ${rateText(finding)}  ${finding.isKnown ? 'known: ' : ''}${finding.file}`;
 }
 
-/** Returns what the repetitions have changed in a finding that was printed as `shown`. */
-export function updateLines(finding: Finding, shown: Finding): readonly string[] {
-  if (findingLine(finding) === findingLine(shown)) return [];
-  const isOtherCause =
-    finding.confirmedBy === undefined && (finding.faults !== shown.faults || finding.hint !== shown.hint);
-  return [findingLine(finding, 'updated:'), ...(isOtherCause ? detailLines(finding) : [])];
-}
-
 /** Returns the indented lines below the title of a finding. */
-export function detailLines(finding: Finding): readonly string[] {
+function detailLines(finding: Finding): readonly string[] {
   return [...((finding.writes ?? finding.race) === undefined ? [finding.detail] : []), ...causeLines(finding)].map(
     (line) => `  ${line}`,
   );

@@ -7,6 +7,7 @@ import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
 import type { FindingRecord } from './finding-list.ts';
 import { hasRun, isTried, isUnchecked } from './ledger.ts';
+import type { Standing } from './progress.ts';
 import { type Exploration, type Finding, qualifierFields, type TrialResult } from './result.ts';
 import type { Shard } from './selection.ts';
 import { blockersOf, notChecked, notReached, summaryLinesOf, summaryOf } from './summary.ts';
@@ -33,14 +34,12 @@ interface Searched {
 export function resultFieldsOf(searched: Searched): ResultFields {
   const { drivers, found, totals, deadline, shard, policy } = searched;
   const trialResults = drivers.flatMap((driver) => trialResultsOf(driver, found));
-  const all = found.map((record) => withOtherTrials(record, drivers));
-  const findings = all.filter(({ isNote }) => !isNote);
-  const notes = all.filter(({ isNote }) => isNote);
+  const standing = standingOf(drivers, found);
+  const { findings, notes = [] } = standing;
 
   const stops = [...searched.stops, ...drivers.flatMap(({ problem }) => problem ?? [])];
   const limits = drivers.flatMap(({ phase, ledger }) => phase.limits?.(ledger.entries) ?? []);
   const [sequences] = limits.flatMap((limit) => limit.sequences ?? []);
-  const databases = limits.flatMap((limit) => limit.databases ?? []);
   const questions = limits.flatMap((limit) => limit.questions ?? []);
   const known = underPolicy(
     [
@@ -60,21 +59,32 @@ export function resultFieldsOf(searched: Searched): ResultFields {
   const progress = { drivers, shard, noteCount: notes.length, sequences, open, advice, qualifiers: known, policy };
   return {
     ...totals,
+    ...standing,
     outcome: outcomeOf(findings, qualifiers, policy),
     summary: summaryOf(progress),
     summaryLines: summaryLinesOf(progress),
-    extent: { ...extentOf(trials), ...(sequences && { sequences }) },
+    extent: { ...standing.extent, ...(sequences && { sequences }) },
     ...(advice.enoughMs !== undefined && { enoughMs: advice.enoughMs }),
     ...qualifierFields(qualifiers),
     timeSpent: deadline.timeSpent(),
-    findings,
     ...(questions.length > 0 && { questions }),
-    ...(notes.length > 0 && { notes }),
     scenarios: found
       .filter(({ finding }) => !finding.isNote)
       .map(({ finding: { file }, failure: { ran } }) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
-    ...(databases.length > 0 && { databases }),
     trials: trialResults,
+  };
+}
+
+/** Changes nothing, so it can be called while the search runs. */
+export function standingOf(drivers: readonly Driver[], found: Searched['found']): Standing {
+  const all = found.map((record) => withOtherTrials(record, drivers));
+  const notes = all.filter(({ isNote }) => isNote);
+  const databases = drivers.flatMap(({ phase, ledger }) => phase.databases?.(ledger.entries) ?? []);
+  return {
+    extent: extentOf(trialsOf(drivers)),
+    findings: all.filter(({ isNote }) => !isNote),
+    ...(notes.length > 0 && { notes }),
+    ...(databases.length > 0 && { databases }),
   };
 }
 

@@ -145,6 +145,8 @@ interface Extent {
   readonly sequences?: { readonly planned: number; readonly reached: number } | undefined;
 }
 
+export const noExtent: Extent = { planned: 0, tried: 0, essential: 0, essentialTried: 0 };
+
 export interface TrialResult {
   readonly faults: string;
   /** The processes, links or action that the faults are aimed at. */

@@ -11,6 +11,7 @@ import type { Deadline } from './deadline.ts';
 import type { Ran, Script } from './lab.ts';
 import type { Phase } from './phase.ts';
 import type { LabOptions, ProcessLab } from './process-lab.ts';
+import type { SearchProgress } from './progress.ts';
 import type { Finding } from './result.ts';
 import type { Shard, TrialSelection } from './selection.ts';
 
@@ -37,10 +38,13 @@ export interface SearchRequest extends LabOptions {
 export interface SequenceFile extends SequenceRow, ScenarioFile, Required<Pick<Script, 'steps' | 'expect'>> {}
 
 export interface SearchListener {
-  /** From now on, `status` returns the progress. */
-  watch(status: () => string): void;
+  /** From now on, `progress` returns the state of the search. */
+  watch(progress: () => Redacted<SearchProgress>): void;
   note(text: string): void;
+  /** The finding fails the search, or its repetitions have ended. May be called twice for one finding. */
   found(finding: Redacted<Finding>): void;
+  /** The finding's scenario has been removed. */
+  withdrawn(finding: Redacted<Finding>, reason: string): void;
 }
 
 /** A search whose run without faults has passed. */
@@ -55,7 +59,7 @@ export interface Search {
 }
 
 export interface PhaseKind {
-  /** Present if `phasesOf` runs stacks of its own: the progress that is shown meanwhile. */
+  /** Present if `phasesOf` runs stacks of its own: what is shown as running meanwhile. */
   readonly survey?: string;
   /** Whether a pattern of `only` or `except` is about trials that are known only after a further run. */
   ownsPattern?(pattern: string, scenario: Scenario): boolean;

@@ -207,11 +207,6 @@ export function crashWords({ detail }: Symptom): readonly string[] {
   return words.slice(-errorWords);
 }
 
-/** Describes a failure that has not been repeated yet. */
-export function sightingText({ type, subject, detail }: Symptom, faults: string): string {
-  return `${faults || 'before any fault'}: ${type === 'crash' ? '' : `${subject}: `}${detail}`;
-}
-
 /** Returns when a broken promise was complete, as with the read that was stale. Infinity if that time is unknown. */
 export function decidedMs(symptom: Pick<Symptom, 'type' | 'when'> | undefined): number {
   return (symptom?.type === 'promise' ? symptom.when?.toMs : undefined) ?? Number.POSITIVE_INFINITY;

@@ -5,6 +5,7 @@ import { dirname, join, relative } from 'node:path';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { tryOr } from '../../base/try-or.ts';
+import { pathWithin } from '../evidence/causes.ts';
 import { folderName } from '../evidence/folder.ts';
 import { junitXml } from '../evidence/junit.ts';
 import { comparisonLines } from '../result/write-comparison.ts';
@@ -17,6 +18,7 @@ import { runsWanted } from './confirm.ts';
 import { findingOf } from './finding.ts';
 import { copyFound, isInEvidence } from './found-copies.ts';
 import type { Ran } from './lab.ts';
+import { readManualSections } from './manual-section.ts';
 import { explorationHtml } from './page.ts';
 import type { Failure, Phase } from './phase.ts';
 import { unwrittenFlags } from './process-lab.ts';
@@ -133,14 +135,29 @@ function headingOf(
   return { cwd, isPortable, comment };
 }
 
-/** `out` is the folder of the found scenarios. The pages name the copies of those in the evidence, and so does the returned result. */
-export function writeReport(result: Redacted<Exploration>, folder: string, out: string): Exploration {
-  const shown = withCopies(result, copyFound([...result.findings, ...(result.notes ?? [])], out, folder));
+/**
+ * `out` is the folder of the found scenarios. If the evidence is in the project, the pages name its copies of those, and
+ * so does the returned result. Any other path of the evidence would be wrong on another machine.
+ */
+export function writeReport(
+  result: Redacted<Exploration>,
+  folder: string,
+  out: string,
+  manualFolder: string,
+): Exploration {
+  const all = [...result.findings, ...(result.notes ?? [])];
+  const evidencePath = pathWithin(result.folder, folder);
+  const copies = copyFound(all, out, evidencePath ?? folder);
+  const shown = evidencePath === null ? result : withCopies(result, copies);
+  const sections = readManualSections(
+    all.flatMap(({ fix }) => fix?.manual ?? []),
+    manualFolder,
+  );
   const files = {
     'result.json': `${JSON.stringify(result, null, 2)}\n`,
     'junit.xml': junitXml(suitesOf(shown)),
     'summary.md': explorationMarkdown(shown),
-    'report.html': explorationHtml(shown),
+    'report.html': explorationHtml({ ...shown, evidencePath, sections }),
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   return shown;

@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, isAbsolute, join } from 'node:path';
 import { descriptorOf } from '../../base/files/piped-files.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { endedText, type Hint, mergedPolicy, qualifier, qualifierText } from '../../base/qualifier.ts';
@@ -12,6 +12,7 @@ import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { messageOf } from '../../base/thrown.ts';
+import { pathWithin } from '../../chaos/evidence/causes.ts';
 import { createEvidenceFolder } from '../../chaos/evidence/folder.ts';
 import { hasPasswords } from '../../chaos/evidence/scenario-copy.ts';
 import { runSearch } from '../../chaos/run-search.ts';
@@ -23,10 +24,11 @@ import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-comma
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { withRaces } from '../../chaos/scenario/scenario.ts';
 import { otherHostQualifiers } from '../../chaos/search/called-hosts.ts';
+import { unwrittenFlags } from '../../chaos/search/process-lab.ts';
 import { baselineLines, closingLines, inconclusiveLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, sequencesText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
-import { completed, type Subject } from '../../chaos/search/subject.ts';
+import { completed, projectOf, type Subject } from '../../chaos/search/subject.ts';
 import { notReached } from '../../chaos/search/summary.ts';
 import { checkedLines } from '../../chaos/search/totals.ts';
 import { folderOfOnly, writeReport } from '../../chaos/search/write.ts';
@@ -39,13 +41,14 @@ import { reportAll } from '../../run/report.ts';
 import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
+import { dashboardSettings } from '../dashboard-settings.ts';
 import { exitCode } from '../exit-codes.ts';
-import { ExploreScreen } from '../explore-screen.ts';
 import {
   durationFlag,
   grouped,
   listFlag,
   numberFlag,
+  optional,
   switchFlag,
   taking,
   textFlag,
@@ -56,9 +59,11 @@ import {
 import { printResult, wantsJson } from '../output.ts';
 import { clusterFlags, readScenarios, withHints } from '../read-scenarios.ts';
 import { remoteFlags } from '../remote-flags.ts';
+import { SearchOutput } from '../search-output.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 import { abortOnSignal } from '../signals.ts';
 import { tableLines } from '../table.ts';
+import { wantsDashboard } from '../terminal-use.ts';
 import { policyOf, showAcceptanceHints, warningFlags } from '../warning-flags.ts';
 import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-run.ts';
 
@@ -97,6 +102,7 @@ const ownFlags = {
     out: textFlag(`Write scenarios into this folder (default ${outDefault})`, { type: 'folders' }),
     report: runFlags.report,
     junit: runFlags.junit,
+    tui: { ...optional(switchFlag('Print lines instead of the live screen')), spelling: 'tui=false' },
   }),
   ...outputFlags,
   color: runFlags.color,
@@ -171,7 +177,17 @@ async function search(
   // The trials must also end if nobody reads the output any more.
   process.once('exit', () => interrupted.abort());
   const seed = flags.seed ?? scenario.seed ?? randomInt(seedMax);
-  const screen = new ExploreScreen(flags.color, wantsJson(flags), redactor);
+  const ofProject = plan?.config.dashboard ?? { tui: null, keys: {}, theme: null };
+  const settings = !flags.plan && wantsDashboard(flags) ? await dashboardSettings(ofProject, flags) : ok(null);
+  if (!settings.ok) {
+    if (flags.report === null) rmSync(folder, { recursive: true });
+    return refuse([settings.error]);
+  }
+  using screen = new SearchOutput(flags.color, wantsJson(flags), redactor);
+  if (settings.value !== null) {
+    const title = redactor.text(`${projectOf(subject)} · chaos explore · seed ${seed}`);
+    await screen.open({ title, theme: settings.value.theme, flags: unwrittenFlags(subject) });
+  }
   const probes = scenario.probes.map(({ name }) => name).join(', ');
   const noProbes =
     scenario.load.type === 'workload'
@@ -194,7 +210,11 @@ async function search(
     out: flags.out ?? outDefault,
     // The single executable has no manual on disk.
     manualFolder: existsSync(manualFolder) ? manualFolder : 'docs',
-    command: ['clusterctl', ...process.argv.slice(2), ...(flags.seed === null ? [`--seed=${seed}`] : [])]
+    command: [
+      'clusterctl',
+      ...portableWords(process.argv.slice(2), flags),
+      ...(flags.seed === null ? [`--seed=${seed}`] : []),
+    ]
       .map(shellWord)
       .join(' '),
     keepsAll: flags.report !== null,
@@ -230,14 +250,14 @@ function conclude(
   result: Redacted<Exploration>,
   redactor: Redactor,
   folder: string,
-  screen: ExploreScreen,
+  screen: SearchOutput,
   flags: OwnValues,
 ): void {
   const { outcome, summary, summaryLines = [summary] } = result;
   const isKept = flags.report !== null || outcome !== 'passed' || result.notes !== undefined;
   let written: Exploration = result;
   try {
-    if (isKept) written = writeReport(result, folder, flags.out ?? outDefault);
+    if (isKept) written = writeReport(result, folder, flags.out ?? outDefault, manualFolder);
     else rmSync(folder, { recursive: true });
   } catch (error) {
     complain(qualifier('incomplete-evidence', `cannot write the report to ${folder}: ${messageOf(error)}`));
@@ -263,6 +283,18 @@ function conclude(
     outcome,
   );
   printResult(flags, result, []);
+}
+
+/** Returns the arguments without the paths of this machine. Output outside the project is left out. */
+function portableWords(words: readonly string[], { report, junit }: OwnValues): readonly string[] {
+  const outside = Object.entries({ '--report': report, '--junit': junit }).flatMap(([flag, path]) =>
+    path !== null && pathWithin(process.cwd(), path) === null ? flag : [],
+  );
+  return words
+    .filter(
+      (word, at) => !outside.some((flag) => word === flag || word.startsWith(`${flag}=`) || words[at - 1] === flag),
+    )
+    .map((word) => (isAbsolute(word) && existsSync(word) ? (pathWithin(process.cwd(), word) ?? word) : word));
 }
 
 /** The error lists the problems that have not been reported yet. */

@@ -16,6 +16,9 @@ const oldMouseLength = 6;
 /** The last column and row that such a report gives as plain text. */
 const oldMouseMax = 95;
 
+/** How long to wait after an escape character. If nothing follows, it was the Escape key and not a sequence. */
+export const escapeMs = 40;
+
 export type ParsedEvent = InputEvent | BackgroundReport;
 
 export class InputParser {

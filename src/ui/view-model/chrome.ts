@@ -277,7 +277,8 @@ function keyCell(keymap: Keymap, binding: AnyBinding, label = keymap.describe(bi
   return key === undefined ? null : { spans: cellSpans(keyText(key), label), key };
 }
 
-function cellSpans(key: string, label: string): Line {
+/** Returns a key and its label, as the key bar shows them. */
+export function cellSpans(key: string, label: string): Line {
   return [span(` ${key}`, 'bar-key'), span(` ${label} `, 'bar')];
 }
 

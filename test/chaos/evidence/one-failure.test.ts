@@ -65,6 +65,7 @@ it('a failed step is an annotation at its line, and another check at the line of
 it('the screen has one line for the passing checks of the built-in load, and shows one that fails', () => {
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   const screen = new ChaosScreen('never', false);
+  screen.startClock();
   for (const [name, outcome] of [
     ['watches', 'passed'],
     ['hashes', 'passed'],

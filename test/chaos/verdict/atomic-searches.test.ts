@@ -123,7 +123,7 @@ describe('a search that runs out of time', () => {
     expect(inconclusiveLines(verdict)).toEqual([]);
     expect(closingLines({ ...verdict, flags: [], folder: '/shop' })).toEqual(
       expect.arrayContaining([
-        expect.stringMatching(/^1\. not confirmed: half done when web loses the response to commit 1 .* order$/),
+        expect.stringMatching(/^1\. not confirmed: half done when web loses the response to call \d+ .* order$/),
         'next: see whether this fails again: clusterctl chaos run order',
       ]),
     );

@@ -44,15 +44,13 @@ describe.concurrent.each([{}, { CLUSTERCTL_TAP: 'off' }])('with the variables %j
   it('each request of a command is judged by itself', async (context) => {
     const { chaos } = await shop(context, post(`${site}/carts`, `${site}/orders/items`), env);
     const output = await chaos('explore shop.yaml', 1);
-    expect(output).toContain('written  POST /orders\n  missing  POST /items');
-    expect(output).toMatch(/POST \/carts\n {2}2\. store: POST \/orders\n +✗ unsafe gap/);
+    expect(output).toContain('writes POST /orders in store, but never POST /items in store');
+    expect(output).toMatch(/POST \/carts\n {2}call \d to store: POST \/orders\n +✗ unsafe gap/);
   });
 
   it('a command that drives no process is the caller', async (context) => {
     const { chaos } = await shop(context, post('$STORE_URL/orders', '$STORE_URL/items'), env);
-    expect(await chaos('explore shop.yaml', 1)).toContain(
-      'half done when action-command loses the request of commit 2',
-    );
+    expect(await chaos('explore shop.yaml', 1)).toContain('half done when action-command loses the request of call 2');
     await chaos('run found', 1);
   });
 });

@@ -110,12 +110,12 @@ settle: 100ms
 explore: { only: [call] }`,
     );
     const output = await chaos('explore shop.yaml --report report', 1);
-    expect(output).toMatch(/✗ .* 1 of 1.* found\/save-1.yaml\n.*stored twice/);
+    expect(output).toMatch(/^1\. .* found\/save-1.yaml\n.*stored twice/m);
     expect(output).toMatch(/response to call 1 of save: store "POST \/rows" +3 of 3/);
     expect(output).toMatch(/^Tried 1 of \d faults at calls\.\nNot tried: \d skipped after a finding\./m);
     expect(output).toContain('retrying after an error');
-    // The title stands at the sighting, after the repetitions, and in the list of things to fix.
-    expect(output.match(/response to call 1 of save/g)).toHaveLength(3);
+    // The title stands in the line of the finding, and in the list of things to fix.
+    expect(output.match(/response to call 1 of save/g)).toHaveLength(2);
     expect(read('report/report.html')).toContain('class="hit">1. POST /rows (response lost)');
     expect(readdirSync(join(folder, 'found'))).toEqual(['save-1.yaml']);
     expect(read('found/save-1.yaml')).not.toMatch(/s3cret|stored twice/);

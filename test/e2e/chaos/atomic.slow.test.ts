@@ -54,7 +54,7 @@ describe('an atomic action', () => {
     const { findings }: Exploration = JSON.parse(read('report/result.json'));
     expect(findings).toMatchObject([
       {
-        title: 'half done when web loses the response to commit 1 of order: store "POST /orders"',
+        title: 'half done when web loses the response to call 1 of order: store "POST /orders"',
         failures: 3,
         accept: 'atomic: { mayLose: ["POST /items"] }',
         log: [{ name: 'web', lines: ['the store is gone'] }],

@@ -104,7 +104,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
   it('keeps what it has found at Ctrl-C, and leaves no process', async ({ expect }) => {
     const { chaos, cwd, read } = project(shop.replace('kill store', 'kill store, restart web'));
     const run = chaos('explore shop.yaml --jobs 2 --report report', 'crash');
-    await run.seen(/✗ web crashes when store is killed/);
+    await run.seen(/✗ web crashes when a call fails/);
     expect((await run.endBy('SIGINT')).code).toBe(130);
     expect(readdirSync(join(cwd, 'found'))).toEqual(['web-1.yaml']);
     expect(JSON.parse(read('report/result.json'))).toMatchObject({ outcome: 'failed' });

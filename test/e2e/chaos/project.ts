@@ -1,7 +1,7 @@
 /** A project in a temporary folder, for the tests of `clusterctl chaos`. */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { expect, type TestContext } from 'vitest';
 import type { Exploration } from '../../../src/chaos/search/result.ts';
 import { Run } from '../supervisor-harness.ts';
@@ -26,19 +26,23 @@ export function chaosProject(
       { folder, bin, remove },
       { cwd: folder, args: ['chaos', ...words.split(' ')], env: { ...env, TMPDIR: folder } },
     );
-  const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+  const read = (file: string): string => readFileSync(resolve(folder, file), 'utf8');
   return {
     folder,
     start,
     read,
-    /** Asserts that the first command in the evidence of a search repeats the first finding, in a checkout that has only that evidence. */
+    /** Asserts that the first command in the page of a search repeats the first finding in a second checkout, if one does as the page says. */
     async repeatsElsewhere(evidence: string): Promise<void> {
       const { findings }: Exploration = JSON.parse(read(`${evidence}/result.json`));
-      const [command = '', words = ''] = /clusterctl chaos (run .*)/.exec(read(`${evidence}/summary.md`)) ?? [];
-      expect(read(`${evidence}/report.html`)).toContain(command);
-      expect(read(`${evidence}/junit.xml`)).toContain(command);
+      const page = read(`${evidence}/report.html`);
+      const instructions =
+        /"command">clusterctl chaos (run [^<]*)<.*?href="(found\/[^"]*)".*?first (put|save) .*?<code>(.*?)</s;
+      const [, words = '', scenario = '', verb, path = ''] = instructions.exec(page) ?? [];
+      expect(page).not.toMatch(new RegExp(`"command">[^<]*${RegExp.escape(tmpdir())}|file://`));
+      expect(read(`${evidence}/summary.md`)).toContain(`clusterctl chaos ${words}`);
+      expect(read(`${evidence}/junit.xml`)).toContain(words.replace('run ', ''));
       const other = chaosProject(context, files, env);
-      cpSync(join(folder, evidence), join(other.folder, evidence), { recursive: true });
+      cpSync(resolve(folder, evidence, verb === 'put' ? '.' : scenario), join(other.folder, path), { recursive: true });
       expect(await other.chaos(`${words} --fail-fast`, 1)).toContain(`failed        ${findings[0]?.check}: `);
     },
     /** Asserts the exit code, and resolves to all output. */

@@ -43,7 +43,7 @@ explore: { only: [race same] }`;
     };
     const { chaos, repeatsElsewhere } = chaosProject(context, files);
     const output = await chaos('explore add.yaml --report report', 1);
-    expect(output).toMatch(/✗ lost update.*\/buckets.*✗ done twice.*2 items in \/users/s);
+    expect(output).toMatch(/1\. lost update.*\/buckets.*2\. done twice.*2 items in \/users/s);
     await repeatsElsewhere('report');
   });
 

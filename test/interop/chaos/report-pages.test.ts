@@ -1,11 +1,12 @@
 /** The pages of a failed search and of a failed scenario, in Chromium. */
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
+import { expectTimelineOf } from '../../chaos/evidence/drawn-timeline.ts';
 import { chaosProject } from '../../e2e/chaos/project.ts';
 
 const hasChromium = spawnSync('chromium', ['--version']).status === 0;
@@ -20,6 +21,8 @@ const view = z.object({
   overflow: z.number(),
   tooltips: z.number(),
   hiddenHeadings: z.number(),
+  /** The diagrams that are scaled down, and the commands that are cut. */
+  shrunkOrCut: z.number(),
   links: z.array(z.string()),
 });
 
@@ -32,6 +35,8 @@ const measure = `onload = () => document.body.textContent = encodeURIComponent(J
     overflow: Math.max(0, page.documentElement.scrollWidth - innerWidth),
     tooltips: all('body [title], body title').length,
     hiddenHeadings: all('.grid thead').filter((one) => one.getBoundingClientRect().height < 10).length,
+    shrunkOrCut: all('.calls svg').filter((one) => one.checkVisibility() && one.getBoundingClientRect().width < one.width.baseVal.value - 1).length
+      + all('.command').filter((one) => one.scrollWidth > one.clientWidth).length,
     links: all('a').map((one) => one.href),
   };
 })))`;
@@ -59,7 +64,7 @@ function isBroken(link: string): boolean {
 it.skipIf(!hasChromium)('the first screen has the cause and the command (needs chromium)', async (context) => {
   const example = (name: string): string =>
     readFileSync(join(import.meta.dirname, '../../../examples/chaos/double-charge', name), 'utf8');
-  const { folder, chaos } = chaosProject(context, {
+  const { folder, chaos, read, repeatsElsewhere } = chaosProject(context, {
     ...Object.fromEntries(
       ['Procfile', 'clusterctl.yaml', 'payments.mjs', 'shop.mjs'].map((name) => [name, example(name)]),
     ),
@@ -68,21 +73,28 @@ actions: { pay: { http: "POST http://localhost:$CLUSTERCTL_PORT_WEB/orders/$CLUS
 settle: 0s
 explore: { only: [call --lose-response] }`,
   });
-  await chaos('explore s.yaml --report search', 1);
+  // As by default, the evidence of the search is outside the project.
+  const search = join(chaosProject(context, {}).folder, 'search');
+  await chaos(`explore s.yaml --report ${search}`, 1);
+  await repeatsElsewhere(search);
   await chaos('run found/pay-1.yaml --report run', 1);
 
+  for (const run of [`${search}/trial-1`, 'run'])
+    expectTimelineOf(JSON.parse(read(`${run}/result.json`)), read(`${run}/report.html`));
+
   const pages = [
-    { page: 'search', command: 'search/found/pay-1.yaml', link: 'search/trial-1' },
-    { page: 'search/trial-1', command: 'search/trial-1/scenario.yaml', link: 'search', anchor: '#item-1' },
-    { page: 'run', command: 'found/pay-1.yaml' },
+    { page: search, command: 'found/pay-1.yaml', link: `${search}/trial-1` },
+    { page: `${search}/trial-1`, command: 'trial-1.yaml', link: search, anchor: '#item-1' },
+    { page: join(folder, 'run'), command: 'found/pay-1.yaml' },
   ];
   for (const { page, command, link, anchor = '' } of pages)
-    for (const { firstScreen, links, ...flaws } of await viewsOf(join(folder, page, 'report.html'), folder)) {
+    for (const { firstScreen, links, ...flaws } of await viewsOf(join(page, 'report.html'), folder)) {
       expect(firstScreen).toMatch(/failed.*done twice.*(?:loses the response|--lose-response)/s);
       expect(firstScreen).toContain(`clusterctl chaos run ${command}`);
-      expect(firstScreen).toContain(` in ${folder}`);
-      expect(flaws).toEqual({ overflow: 0, tooltips: 0, hiddenHeadings: 0 });
+      expect(firstScreen).toMatch(/Open the (?:trial and its timeline, or the )?scenario/);
+      expect(firstScreen).not.toContain(dirname(folder));
+      expect(flaws).toEqual({ overflow: 0, tooltips: 0, hiddenHeadings: 0, shrunkOrCut: 0 });
       expect(links.filter(isBroken)).toEqual([]);
-      if (link !== undefined) expect(links).toContain(pathToFileURL(join(folder, link, 'report.html')).href + anchor);
+      if (link !== undefined) expect(links).toContain(pathToFileURL(join(link, 'report.html')).href + anchor);
     }
 });

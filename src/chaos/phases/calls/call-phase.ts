@@ -218,7 +218,7 @@ export class CallPhase implements LivePhase<CallMove> {
         const move = this.#moves.get(executionId);
         return {
           ...question,
-          text: `${move ? `when ${trialClause(this.#action, move)}` : 'after a trial'}: ${question.text}`,
+          text: `${move ? `when ${trialClause(this.#action, move, this.#profile)}` : 'after a trial'}: ${question.text}`,
         };
       },
     );

@@ -9,8 +9,6 @@ export interface Place {
   readonly role: 'write' | 'sample' | 'rest';
   /** How many writes precede it. */
   readonly stretch: number;
-  /** Its position among the commits, from 1, or null. */
-  readonly commit: number | null;
 }
 
 /** Returns the place of each call by its id. Unless `areWritesKnown`, all but the known reads count as writes. */
@@ -23,11 +21,11 @@ export function placesOf(sites: readonly CallSite[], areWritesKnown: boolean): R
     return isCommit(site) || executed.some(({ target }) => !committed.has(target));
   };
   const places = new Map<string, Place>();
-  let [stretch, commits, isSampled, hasChanged] = [0, 0, false, false];
+  let [stretch, isSampled, hasChanged] = [0, false, false];
   for (const site of sites) {
     const isFirstChange: boolean = !hasChanged && (site.call.executed ?? []).length > 0;
     const role: Place['role'] = isWrite(site) ? 'write' : isSampled && !isFirstChange ? 'rest' : 'sample';
-    places.set(site.id, { role, stretch, commit: isCommit(site) ? ++commits : null });
+    places.set(site.id, { role, stretch });
     isSampled = role !== 'write';
     hasChanged = isSampled && (hasChanged || isFirstChange);
     if (role === 'write') stretch++;

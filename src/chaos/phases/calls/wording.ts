@@ -32,10 +32,10 @@ interface Learned {
 
 export function callWording(action: string, scenario: Scenario, learned: () => Learned): Wording<CallMove> {
   return {
-    name: `the calls of ${action}`,
+    name: `the calls of ${actionPhrase(action)}`,
 
     describe(trial: CallTrial): Pick<TrialResult, 'faults' | 'target' | 'description' | 'call'> {
-      const description = trial.map((move) => trialClause(action, move)).join(', then ');
+      const description = trial.map((move) => trialClause(action, move, learned().profile)).join(', then ');
       return { faults: trialWords(action, trial), target: action, description, ...callOf(trial, learned().profile) };
     },
 
@@ -44,7 +44,7 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
       const hint = 'if the response reports the error in its body, let the action fail on that, as with grep';
       return {
         name: action,
-        title: failureTitle(action, failure),
+        title: failureTitle(action, failure, learned().profile),
         takesBackData: false,
         ...(code === 'not-done' && writes?.written.length === 0 && { hint }),
       };
@@ -70,11 +70,6 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
         ...gaps,
         ...(scope?.problem ? textsOf(scope.qualifiers, 'unchecked-writes').map((limit) => `  ${limit}`) : []),
       ];
-    },
-
-    progress(entries: readonly Entry<CallMove>[]): string {
-      const begun = entries.filter(({ state, outcome }) => state !== 'waiting' || outcome === 'passed').length;
-      return learned().profile === null ? action : `${action}: trial ${begun} of ${entries.length}`;
     },
 
     summary(entries: readonly Entry<CallMove>[]): readonly string[] {
@@ -111,37 +106,36 @@ function timesText({ times }: CallMove): string {
   return times === 1 ? '' : `, ${times} times`;
 }
 
-function failureTitle(action: string, failure: Failure<CallMove>): string {
+function failureTitle(action: string, failure: Failure<CallMove>, profile: Profile | null): string {
   const { type, kind, code, check, writes } = failure.symptom;
   const checked = failure.ran.result.checks.find(({ name }) => name === check)?.subject ?? check;
   const subject = abridged(
     checked.replace(/^\.\/|^https?:\/\/[^/]+(\/[^?$]+).*/, '$1').replace(/\s+/g, ' '),
     subjectCharsMax,
   );
-  const cause = causeClause(action, failure);
+  const cause = causeClause(action, failure, profile);
   if (writes !== undefined) return `${writes.title} ${cause}`;
   if (type === 'crash') return `${subject} crashes ${cause}`;
-  if (kind === 'action') return `${subject} ${code === 'hangs' ? 'hangs' : 'stops working'} ${cause}`;
+  if (kind === 'action') return `${actionPhrase(subject)} ${code === 'hangs' ? 'hangs' : 'stops working'} ${cause}`;
   return `${subject} fails ${cause}`;
 }
 
-function causeClause(action: string, { trial, ran, isDelayed }: Failure<CallMove>): string {
+function causeClause(action: string, { trial, isDelayed }: Failure<CallMove>, profile: Profile | null): string {
   const last = trial.at(-1);
   if (last === undefined) return 'before any fault';
-  const hitNumbers = ran.result.calls?.calls.flatMap(({ fault, number }) => (fault ? number : []));
-  const clause = `when ${trialClause(action, last, hitNumbers)}`;
+  const clause = `when ${trialClause(action, last, profile)}`;
   if (trial.length === 1) return clause;
-  return `after ${trial.length} executions of ${action} with a failed call${isDelayed ? '' : `, and shows it ${clause}`}`;
+  return `after ${trial.length} executions of ${actionPhrase(action)} with a failed call${isDelayed ? '' : `, and shows it ${clause}`}`;
 }
 
 /**
- * Returns a clause such as `web loses the response to call 6 of order: db "commit"`. `hitNumbers` are the positions of
- * the calls in the failed execution, which the execution's diagram shows.
+ * Returns a clause such as `web loses the response to call 6 of order: db "commit"`. A call has the number that it has in
+ * `profile`, as in its diagrams: a reconnection or a retry moves the later calls of an execution.
  */
-export function trialClause(action: string, move: CallMove, hitNumbers: readonly number[] = []): string {
-  const clauses = move.faults.map(({ site: { call, number }, command }, at) => {
-    const commit = at === 0 ? (move.place?.commit ?? null) : null;
-    const position = commit === null ? `call ${hitNumbers[at] ?? number}` : `commit ${commit}`;
+export function trialClause(action: string, move: CallMove, profile: Profile | null): string {
+  const clauses = move.faults.map(({ site: { call, id }, command }) => {
+    const number = profile?.sites.find((site) => site.id === id)?.number;
+    const position = number === undefined ? 'an extra call' : `call ${number}`;
     const owner = action === soleActionName ? '' : ` of ${action}`;
     return `${effectClause(command.effect, call.caller)} ${position}${owner}: ${call.server} "${call.label}"`;
   });

@@ -4,9 +4,9 @@ import type { ScenarioResult } from '../../result/result.ts';
 import { staleWindowMs } from '../../scenario/ending.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Ran, Script } from '../../search/lab.ts';
-import type { BatchPhase, Entry, Limits, Proposal, Queue, Shrinking, Wording } from '../../search/phase.ts';
+import type { BatchPhase, Entry, Proposal, Queue, Shrinking, Wording } from '../../search/phase.ts';
 import type { Topology } from '../../topology.ts';
-import { withoutFalsePasses } from './development-servers.ts';
+import { type DatabaseLimits, withoutFalsePasses } from './development-servers.ts';
 import { type DatabaseFault, faultWords, scriptOf, termsOf, verbs } from './faults.ts';
 import { cellOf, databaseWording, nameOf } from './wording.ts';
 
@@ -94,12 +94,16 @@ export class DatabasePhase implements BatchPhase<DatabaseFault> {
       this.#observed.set(item.text, item);
   }
 
-  limits(entries: readonly Entry<DatabaseFault>[]): Limits {
+  databases(entries: readonly Entry<DatabaseFault>[]): DatabaseLimits['databases'] {
+    return this.limits(entries).databases;
+  }
+
+  limits(entries: readonly Entry<DatabaseFault>[]): DatabaseLimits {
     if (this.#lastTopology === undefined) return this.#limitsOf(entries);
     return withoutFalsePasses(entries, this.#lastTopology, (judged) => this.#limitsOf(judged));
   }
 
-  #limitsOf(entries: readonly Entry<DatabaseFault>[]): Limits {
+  #limitsOf(entries: readonly Entry<DatabaseFault>[]): DatabaseLimits {
     const trials = entries.flatMap((entry) => entry.trial.map((fault) => ({ entry, fault })));
     const untried = trials.flatMap(({ entry: { state, outcome, detail, essential, exclusion, hasMissed }, fault }) => {
       // The summary names an essential trial, and a client without open connections has none that could go silent.

@@ -2,9 +2,12 @@
 import { qualifiersOf } from '../../../base/qualifier.ts';
 import { groupOf } from '../../../supervisor/participant.ts';
 import type { Entry, Limits } from '../../search/phase.ts';
+import type { Exploration } from '../../search/result.ts';
 import type { Topology } from '../../topology.ts';
 import type { DatabaseFault } from './faults.ts';
 import { nameOf } from './wording.ts';
+
+export type DatabaseLimits = Limits & Pick<Exploration, 'databases'>;
 
 type Entries = readonly Entry<DatabaseFault>[];
 
@@ -12,8 +15,8 @@ type Entries = readonly Entry<DatabaseFault>[];
 export function withoutFalsePasses(
   entries: Entries,
   { participants, developmentServers = [] }: Topology,
-  limitsOf: (entries: Entries) => Limits,
-): Limits {
+  limitsOf: (entries: Entries) => DatabaseLimits,
+): DatabaseLimits {
   const servers = participants.filter(({ name }) => developmentServers.includes(name));
   const texts: string[] = [];
   const judged = entries.map((entry) => {

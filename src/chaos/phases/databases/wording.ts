@@ -38,7 +38,6 @@ export function databaseWording(scenario: Scenario): Wording<DatabaseFault> {
               'and',
             )}`,
           ],
-    progress: (entries) => `${shareOf(entries)} tried`,
     summary: (entries, namesMax) =>
       planned(entries).length === 0 ? [] : [`Tried ${shareOf(entries)} (${firstOf(serversOf(entries), namesMax)}).`],
   };
@@ -52,6 +51,7 @@ export function nameOf({ type, server }: DatabaseFault): string {
 export function cellOf({ type }: DatabaseFault, entry: Entry<DatabaseFault>, downMs = 0): DatabaseCell {
   const { outcome, symptom, hasMissed, finding } = entry;
   const cell = { type, outcome, finding: finding?.file ?? null };
+  if (entry.state === 'running' && outcome === 'not-tried') return { ...cell, text: 'running' };
   if (outcome === 'passed') return { ...cell, text: durationText(downMs) };
   const doubt =
     finding !== undefined && !finding.repeated && finding.confirmedBy === undefined ? ', not confirmed' : '';

@@ -11,7 +11,6 @@ import type { FaultEntry } from './batches.ts';
 import type { Aim } from './choices.ts';
 import { shortLimits, shortLimitText } from './etcd-caveats.ts';
 import { failureText } from './failure-text.ts';
-import { injectedIn } from './injected.ts';
 import { type Move, sequencesIn, type Trial } from './move.ts';
 import { isRerun } from './plain-kills.ts';
 import { sequenceVerbs } from './sequence-steps.ts';
@@ -23,9 +22,7 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, topol
   const announced = new Set<string>();
   return {
     name: 'a single fault',
-    progress: progressText,
     summary: summarySentences,
-    faultsOf: (failure) => trialWords(injectedIn(failure)),
     explain: (failure) => failureText(failure, scenario),
     fixOf: (failed) => (hitsOnlyOthers(failed.trial, failed.symptom.subject) ? crashFix(failed) : undefined),
 
@@ -81,10 +78,6 @@ function nounOf(entry: FaultEntry): Noun {
 
 function aimText({ process, server }: Aim): string {
   return server === null ? process : `${process} → ${server}`;
-}
-
-function progressText(all: readonly FaultEntry[]): string {
-  return `${sharesText(all.filter(({ exclusion }) => exclusion === undefined))} tried`;
 }
 
 /** Says how many trials of each planned kind have run. */

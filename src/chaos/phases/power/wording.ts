@@ -47,10 +47,6 @@ export function powerWording({ explore }: Scenario): Wording<Cut> {
         : [`${counted(added.length, 'power failure')} planned at the file calls of ${target}`];
     },
 
-    progress(entries: readonly Entry<Cut>[]): string {
-      return `${entries.filter(hasRun).length} of ${counted(entries.length, 'power failure')} at file calls tried`;
-    },
-
     summary(entries: readonly Entry<Cut>[], namesMax: number): readonly string[] {
       if (entries.length === 0) return [];
       const missed = entries.filter(({ hasMissed }) => hasMissed).length;

@@ -2,8 +2,8 @@
 
 import { counted } from '../../../base/english.ts';
 import { soleActionName } from '../../scenario/from-commands.ts';
-import { hasRun, isTried, uncheckedSentences } from '../../search/ledger.ts';
-import type { Entry, Wording } from '../../search/phase.ts';
+import { hasRun, uncheckedSentences } from '../../search/ledger.ts';
+import type { Wording } from '../../search/phase.ts';
 import type { RaceMove } from './plan.ts';
 import { moveWords } from './plan.ts';
 
@@ -13,7 +13,6 @@ const stallHint =
 
 export const raceWording: Wording<RaceMove> = {
   name: 'the races between actions',
-  progress,
 
   describe: (trial) => ({
     faults: trial.map(moveWords).join(', then '),
@@ -39,10 +38,6 @@ export const raceWording: Wording<RaceMove> = {
 
 function isMixed({ action, overlap }: RaceMove): boolean {
   return overlap.action !== action;
-}
-
-function progress(entries: readonly Entry<RaceMove>[]): string {
-  return `${entries.filter((entry) => isTried(entry) || entry.state === 'running').length} of ${counted(entries.length, 'overlap')} tried`;
 }
 
 function clauseOf({ action, site, hold, overlap }: RaceMove): string {

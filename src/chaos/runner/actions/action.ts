@@ -49,6 +49,8 @@ export interface Execution extends Span {
   readonly outcome: 'succeeded' | 'failed';
   /** A fault has overlapped it. */
   readonly isFaulted: boolean;
+  /** The end of the run has aborted it, so its failure shows nothing. */
+  readonly isAborted?: true;
 }
 
 interface Preparation {
@@ -160,7 +162,8 @@ export class ScenarioAction {
     const outcome = result.type === 'passed' ? 'succeeded' : 'failed';
     this.#announce(id, outcome);
     const isFaulted = context.faults.periods.some(({ toMs }) => toMs > askedMs);
-    const execution = { id, outcome, isFaulted, fromMs: askedMs, toMs: answeredMs } as const;
+    const aborted = outcome === 'failed' && context.interrupted.aborted && ({ isAborted: true } as const);
+    const execution = { id, outcome, isFaulted, fromMs: askedMs, toMs: answeredMs, ...aborted } as const;
     const isHanging = result.type !== 'passed' && result.code === 'timeout';
     const detail = `hangs: not done within ${durationText(timeoutMs)} (actions.${plan.name}.timeout sets the limit)`;
     return {

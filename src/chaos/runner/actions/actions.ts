@@ -9,7 +9,7 @@ import type { Bypass } from '../../../faults/links/bypasses.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import { faultAt, type Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
-import type { ActionSpan, CheckReport, StepResult } from '../../result/result.ts';
+import type { ActionSpan, CheckReport, Span, StepResult } from '../../result/result.ts';
 import { leavesOf } from '../../scenario/references.ts';
 import type { Overlap } from '../../scenario/scenario.ts';
 import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
@@ -64,6 +64,8 @@ export class Actions {
   readonly #actions: ReadonlyMap<string, ScenarioAction>;
   readonly #profiles = new Map<string, Result<Profile, string>>();
   readonly #trials: TrialRecord[] = [];
+  /** When the last overlap began. */
+  #overlapMs: number | undefined;
   /** The relay keeps one trace, so trials cannot overlap. */
   readonly #queue = new SerialQueue();
 
@@ -116,6 +118,16 @@ export class Actions {
 
   get spans(): readonly ActionSpan[] {
     return [...this.#actions].flatMap(([name, { executions }]) => actionSpanOf(name, executions, this.violation) ?? []);
+  }
+
+  /** In a search: the time of the last overlap, or of the shown trial until the next one. */
+  get trialSpan(): Span | undefined {
+    const fromMs = this.#isSearch ? (this.#overlapMs ?? this.shownTrial?.fromMs) : undefined;
+    if (fromMs === undefined) return undefined;
+    return {
+      fromMs,
+      toMs: this.#trials.find((trial) => trial.fromMs > fromMs)?.fromMs ?? this.#context.clock.monotonicMs(),
+    };
   }
 
   /** Call this before any process starts. */
@@ -215,7 +227,7 @@ export class Actions {
     this.#record(report.violation);
     if (check !== undefined) await this.#testExcuses(name, profile.value, check, report.execution, sharesWait);
     const atomic = check?.verdictOf(report.execution);
-    const calls = sequenceOf(name, report.sites, report.reported, atomic?.violation?.writes);
+    const calls = sequenceOf(name, report.sites, report.reported, atomic?.violation?.writes, profile.value.sites);
     this.shownTrial = { fromMs, logStarts, calls };
     this.#trials.push(this.shownTrial);
     return ok({ ...report, atomic });
@@ -240,6 +252,7 @@ export class Actions {
         this.#isSearch,
       );
     this.#raceChecks.set(key, check);
+    this.#overlapMs = this.#context.clock.monotonicMs();
     const report = await check.overlap(hold, stallMs);
     this.#record(report.ok ? report.value.violation : inconclusive('race', report.error));
     return report;

@@ -136,6 +136,8 @@ function failureOf(
     ? `it succeeds, but ${comparisonLines(missing).join('; ').replaceAll('  ', ' ')}`
     : outcomeText(attempt);
   const rate = intermittent === null ? '' : ` (${failureRateText(intermittent, 'execution')})`;
-  const detail = `does not work again within ${durationText(settleWithinMs)} of the heal${rate}: ${why}`;
+  // Silenced connections never work again.
+  const since = action.context.faults.periods.at(-1)?.type === 'silence' ? 'fault' : 'heal';
+  const detail = `does not work again within ${durationText(settleWithinMs)} of the ${since}${rate}: ${why}`;
   return { ...action.failure('not-recovered', detail, fromMs, settleWithinMs), ...(isSilent && { writes: missing }) };
 }

@@ -371,7 +371,10 @@ export function upSinceMs({ state, settled, startedAt }: SupervisedProcess, cloc
 export const taskAdvice = 'a task needs ready: finished in clusterctl.yaml';
 
 /** Whether a fault explains the crash. */
-export function isCausedByFault({ name, isMember, atMs }: Crash, records: readonly FaultRecord[]): boolean {
+export function isCausedByFault(
+  { name, isMember, atMs }: Pick<Crash, 'name' | 'isMember' | 'atMs'>,
+  records: readonly FaultRecord[],
+): boolean {
   return records.some(({ fault, heal }) => {
     const injection = fault.targets.includes(name) && fault.injectedMs <= atMs ? injectionOf(fault) : null;
     const isHealed = heal !== null && heal.unixMs < atMs;

@@ -174,7 +174,15 @@ export async function pollProbe(
     cutShort = `cannot run the probe: ${messageOf(error)}`;
   }
   const { bad, responses, excusedWrongAnswers: excused } = tally;
-  const result = { name, fromMs, toMs: clock.monotonicMs(), bad, responses, excused };
+  const result = {
+    name,
+    fromMs,
+    toMs: clock.monotonicMs(),
+    bad,
+    responses,
+    excused,
+    latencies: tally.latencies.points,
+  };
   const coverage = observed.coverage(faults(), fromMs, idleGate.periods);
   const verdict = tally.verdict(coverage, cutShort !== null);
   // An outage that was cut short might have ended in time.

@@ -4,6 +4,7 @@ import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { AttemptFailure } from '../../../supervisor/ready/check.ts';
 import { clockText } from '../../evidence/time-scale.ts';
 import type { Coverage } from '../../history/coverage.ts';
+import { Latencies } from '../../result/latencies.ts';
 import type { CheckCode, Conclusion, ResponseCounts, Span } from '../../result/result.ts';
 import { addWrongAnswers, type WrongAnswers, wrongAnswerText } from '../../result/wrong-answers.ts';
 import type { PolledProbe } from '../../scenario/scenario.ts';
@@ -52,6 +53,8 @@ interface Streak extends Span {
 }
 
 export class ProbeTally {
+  /** Of all attempts, also the failed and the excused ones. */
+  readonly latencies = new Latencies();
   readonly #probe: Pick<PolledProbe, 'everyMs' | 'limits' | 'isInvariant'>;
   readonly #startMs: number;
   readonly #bad: Span[] = [];
@@ -178,7 +181,8 @@ export class ProbeTally {
     this.#weights.good += weight;
   }
 
-  #enter({ disruption = null }: Attempt): void {
+  #enter({ askedMs, answeredMs, disruption = null }: Attempt): void {
+    this.latencies.add({ atMs: askedMs, tookMs: answeredMs - askedMs });
     if (disruption === this.#disruption || this.#probe.limits.outageMs === null) return;
     this.#disruption = disruption;
     this.#steadiness.restart();

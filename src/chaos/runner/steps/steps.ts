@@ -347,6 +347,7 @@ export class StepRunner {
       ...action,
       ...(this.#try !== null && { try: this.#try }),
       startMs,
+      ...(task.type === 'fault' && isInjection(task.command) && this.#injectionOf(done, fromMs)),
       endMs: this.#clock.monotonicMs(),
       ...(isCutShort ? endedEarly : withAnswers(done, answers)),
     });
@@ -395,6 +396,14 @@ export class StepRunner {
     const advice = 'use a fault step to require another election, or wait: leader if none is expected';
     const text = `wait: new-leader has passed on the same election as before the command in line ${commandLine} (${advice})`;
     this.#context.qualify('reused-election', text, line);
+  }
+
+  /** A step whose fault has ended with it returns no ids, and is given the first fault since `sinceMs`. */
+  #injectionOf({ faults }: Done, sinceMs: number): Pick<StepResult, 'injectedMs'> {
+    const record = this.#context.faults.timeline.records.find(
+      ({ fault, fromMs }) => faults?.includes(fault.id) ?? fromMs >= Math.floor(sinceMs) - 1,
+    );
+    return record === undefined ? {} : { injectedMs: record.fromMs };
   }
 
   /** A sequence is spared, because it times its faults to reach a state. */

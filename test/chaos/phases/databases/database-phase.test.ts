@@ -360,7 +360,7 @@ describe('the things to fix', () => {
     expect(closingLines({ ...result, flags: [], folder: '/shop' }, { foundFolder: 'found' })).toEqual([
       '',
       '1 thing to fix:',
-      '1. web crashes when a call fails  stale-primary-db and 2 more',
+      '1. web crashes when a call fails  3 of 3  stale-primary-db and 2 more',
       '   web exits, and does no work until something restarts it.',
       expect.any(String),
       '   3 triggers: db fails over; db restarts; and 1 more',

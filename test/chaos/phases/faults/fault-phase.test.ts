@@ -239,6 +239,8 @@ describe('a search', () => {
   it('escapes program output in its report', async () => {
     const { entries, extent, findings, outcome } = await searched((steps) => /kill redis/.test(steps) && down, 60);
     const page = explorationHtml({
+      evidencePath: 'report',
+      sections: new Map(),
       version: 1,
       name: 'explore',
       project: 'shop',

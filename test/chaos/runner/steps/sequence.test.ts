@@ -101,7 +101,7 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
     },
     interrupted: interruption.signal,
     lostMembers: [],
-    faults: { healed: async () => {}, periods: [] },
+    faults: { healed: async () => {}, periods: [], timeline: { records: [] } },
     untilBaseline: async () => {},
     until: async (ms: number) => {
       recoveryWaits.push(ms);

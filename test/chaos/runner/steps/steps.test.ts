@@ -124,7 +124,10 @@ it.each(['kill', 'restart'])(
       untilBaseline: async () => {},
       qualify: (_code: string, text: string) => warnings.push(text),
       run: { everybody: [], faults: { faults: () => [], execute } },
-      faults: { healed: (id: string) => (id === 'pause' ? first.promise : new Promise(() => {})) },
+      faults: {
+        timeline: { records: [] },
+        healed: (id: string) => (id === 'pause' ? first.promise : new Promise(() => {})),
+      },
     } as unknown as StepContext;
     const steps = new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} });
     await steps.carryOut([
