@@ -90,7 +90,9 @@ function clientTests(flavour: Flavour): void {
     it.for(['process', 'command'] as const)('a %s that reads the port from .env writes nothing', async (caller) => {
       const { output, written } = await readsEnvFile(env, caller, 'DB_PORT=3306');
       expect(written, output).toBe('');
-      expect(output).toMatch(/a sandbox denies connections to .*localhost:3306.*exit (?!0)/s);
+      // The output of the command is not read, so nothing shows that the hint applies.
+      const cause = caller === 'process' ? 'a sandbox denies connections to .*localhost:3306' : 'denied|not permitted';
+      expect(output).toMatch(new RegExp(`(?:${cause}).*exit (?!0)`, 's'));
     });
 
     it('nor does one that reads the socket', async () => {

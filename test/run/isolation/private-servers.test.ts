@@ -9,6 +9,7 @@ import { parse } from 'yaml';
 import { isQualifier, noticeText } from '../../../src/base/notice.ts';
 import { qualifierLine } from '../../../src/base/qualifier.ts';
 import { answers } from '../../../src/base/system/bind.ts';
+import { system } from '../../../src/base/system/system.ts';
 import { headlessOptions } from '../../../src/run/headless.ts';
 import { PrivateServers } from '../../../src/run/isolation/private-servers.ts';
 import { Preloads } from '../../../src/run/isolation/routing/preloads.ts';
@@ -222,6 +223,16 @@ describe('a call', () => {
       [{ name: `${name}-${up}`, isPrivate: true }],
     ]);
   });
+});
+
+it.for([
+  ['phpstorm', 'direct'],
+  ['redis-server', 'port'],
+])("a call to %s at Xdebug's port is %s", async ([command = '', type]) => {
+  const { servers } = await provide({});
+  vi.mocked(Listeners.prototype.ownershipOf).mockResolvedValue('outside');
+  vi.spyOn(system, 'portHolder').mockReturnValue({ pid: 1, command });
+  expect(await servers.judgeCall('web', { host: '127.0.0.1', port: 9003 })).toMatchObject({ type });
 });
 
 it('without the tap, a variable of any name gets a replacement, whose first call ends the test', async () => {

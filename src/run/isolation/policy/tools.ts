@@ -3,8 +3,9 @@ import type { EnvironmentVariables } from '../../../base/environment-variables.t
 import { isLocalhost } from '../../../supervisor/services/connection-string.ts';
 import { addressesIn } from '../../../supervisor/services/moved-addresses.ts';
 
-/** Those of DNS and of Xdebug. */
-const usualPorts = [53, 9003];
+const dnsPort = 53;
+/** Xdebug calls it without any setting. It counts only if no store is known there. */
+export const xdebugPort = 9003;
 /** Clients send their requests for other servers to the addresses in these variables. */
 const proxyVariable = /^(?:(?:https?|all|ftp|grpc)_proxy|docker_host)$/i;
 /** The settings with which a program calls its debugger: those of the JVM, debugpy, JetBrains and Xdebug. */
@@ -17,7 +18,7 @@ export function toolPorts(environments: readonly EnvironmentVariables[], command
   const proxies = variables.flatMap(([name, value = '']) => (proxyVariable.test(name) ? addressesIn(value) : []));
   const texts = [...commands, ...variables.map(([name, value]) => `${name}=${value}`)];
   return new Set([
-    ...usualPorts,
+    dnsPort,
     ...proxies.flatMap(({ host, port }) => (isLocalhost(host) ? port : [])),
     ...texts.flatMap((text) => debuggerPort.exec(text)?.slice(1).map(Number) ?? []),
   ]);

@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import type { CommandGuard } from '../../../supervisor/process/launcher.ts';
-import { isLocalhost } from '../../../supervisor/services/connection-string.ts';
+import { formatAddress, isLocalhost } from '../../../supervisor/services/connection-string.ts';
 import { storeAtPort } from '../../../supervisor/services/protocols.ts';
 import { readIfThere } from '../../../supervisor/small-files.ts';
 import { processSettings } from '../../project/process-settings.ts';
@@ -85,7 +85,16 @@ export class VariableRouting implements Routing {
   }
 
   failureHints(failure: string): readonly Qualifier[] {
-    return this.#sandbox.failureHints(failure);
+    const { all, configured } = this.#survey.replacements;
+    // A command names an address through the file of its framework too, unless a client has found the private server.
+    const fixed = configured.flatMap(({ fixed, scheme }) =>
+      fixed === null || all.some(({ kind, isUsed }) => isUsed && kind?.scheme === scheme)
+        ? []
+        : 'path' in fixed
+          ? fixed.path
+          : formatAddress(fixed),
+    );
+    return this.#sandbox.failureHints(failure && [failure, ...fixed].join(' '));
   }
 
   close(): void {

@@ -27,7 +27,7 @@ import {
   type Ownership,
   type ServerClass,
 } from '../policy/policy.ts';
-import { isToolProgram, toolPorts } from '../policy/tools.ts';
+import { isToolProgram, toolPorts, xdebugPort } from '../policy/tools.ts';
 import type { Development, ServerKind } from './kind.ts';
 import { kindOf, kinds } from './kinds.ts';
 import { type Listeners, programIn, type StoreProcess, storeProcesses } from './listeners.ts';
@@ -222,7 +222,7 @@ export class CallGuard {
       ownership: ownershipOf,
       async serverClass(): Promise<ServerClass> {
         const identity = await identify();
-        if (identity === 'tool') return 'tool';
+        if (identity === 'tool') return isNamedStore(server) ? 'store' : 'tool';
         kind = kindOf(identity);
         return kind !== undefined ? 'private' : isStore(identity) || isNamedStore(server) ? 'store' : 'other';
       },
@@ -244,11 +244,14 @@ export class CallGuard {
       if (address === null) return probeServer({ path: sockets[0] ?? '' });
       const program = observer.programAt(address.port);
       const known = isToolProgram(program) ? 'tool' : (storeOfProgram(programIn(program)) ?? storeAtPort(address.port));
-      const probed =
-        known ?? (observer.mayProbe || named === mail ? await probeServer(address, named === mail) : undefined);
+      // An editor takes any connection for a session of its debugger.
+      const isXdebug = address.port === xdebugPort && named === undefined;
+      const mayProbe = (observer.mayProbe && !isXdebug) || named === mail;
+      const probed = known ?? (mayProbe ? await probeServer(address, named === mail) : undefined);
       if (probed !== undefined && probed !== mail) return probed;
       const container = await observer.containerAt(address);
-      return isToolProgram(container?.tag ?? '') ? 'tool' : (probed ?? storeAtPort(container?.port ?? 0));
+      const isTool = container === null ? isXdebug : isToolProgram(container.tag);
+      return isTool ? 'tool' : (probed ?? storeAtPort(container?.port ?? 0));
     };
     return observer.mayProbe ? this.#identities.getOrInsertComputed(keyOf(server), find) : find();
   }
