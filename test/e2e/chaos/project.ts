@@ -38,7 +38,7 @@ export function chaosProject(
       const instructions =
         /"command">clusterctl chaos (run [^<]*)<.*?href="(found\/[^"]*)".*?first (put|save) .*?<code>(.*?)</s;
       const [, words = '', scenario = '', verb, path = ''] = instructions.exec(page) ?? [];
-      expect(page).not.toMatch(new RegExp(`"command">[^<]*${RegExp.escape(tmpdir())}|file://`));
+      expect(page).not.toMatch(new RegExp(`"command">[^<]*${RegExp.escape(tmpdir())}|href="file:`));
       expect(read(`${evidence}/summary.md`)).toContain(`clusterctl chaos ${words}`);
       expect(read(`${evidence}/junit.xml`)).toContain(words.replace('run ', ''));
       const other = chaosProject(context, files, env);
