@@ -12,7 +12,7 @@ interface Row {
   readonly level: QualifierLevel;
   /** The qualifier's cause is the choice or the timing of steps. A search generates its own steps, so there the qualifier is only a hint. */
   readonly isOfSteps?: true;
-  /** The blocker says that the test would reach development, or change data that is not the test's own: see `endsTest`. */
+  /** The blocker says that the test would reach development, change data that is not its own, or has lost its own: see `endsTest`. */
   readonly isHarmful?: true;
   /** A command that is no test, such as `start`, prints this item as a warning. */
   readonly isWarningOutsideTests?: true;
@@ -110,6 +110,12 @@ const table = {
     isHarmful: true,
     meaning: 'a store that the test names or calls [cannot be replaced](../spec/private-servers.md#refusals)',
     remedy: 'follow the message',
+  },
+  'private-server-died': {
+    level: 'blocker',
+    isHarmful: true,
+    meaning: 'a [private server](private-servers.md) has ended without a fault, so the failures that follow say nothing about the application',
+    remedy: 'free memory or disk space, and let no test shut the server down',
   },
   'trials-change-data': {
     level: 'blocker',
@@ -639,6 +645,7 @@ export function endsTest({ code }: Pick<Qualifier, 'code'>): boolean {
 /** Says why a test has ended at these items. */
 export function endedText(items: readonly Qualifier[]): string {
   const codes = [...new Set(items.map(({ code }) => code))].join(', ');
+  if (codes === 'private-server-died') return 'the test is inconclusive, because a private server has died: remove the cause, and run it again';
   return `the test is refused, to protect development and its data: remove the cause of ${codes}, which cannot be accepted as a warning`;
 }
 

@@ -115,13 +115,21 @@ function differentialTests(flavour: Flavour): void {
     expect(await development.sql('SELECT count(*) FROM shop.orders')).toBe('3');
   });
 
-  it('has all accounts if a login may read them, and only the named databases of root', async () => {
-    const ask = `${client('worker', 'w')} -e 'SHOW GRANTS; SELECT * FROM shop_jobs.waiting'; ${client('root', 'root')} -e 'SELECT user, host FROM mysql.user ORDER BY 1, 2'; ${client('worker', 'w')} -e 'DELETE FROM shop_jobs.waiting' 2>&1 || true; ${client('worker', 'wrong')} -e 'DO 1' 2>&1 || true`;
+  it('has all accounts if a login may read them, and all databases that root sees', async () => {
+    const ask = `${client('worker', 'w')} -e 'SHOW GRANTS; SELECT * FROM shop_jobs.waiting'; ${client('root', 'root')} -e 'SELECT user, host FROM mysql.user ORDER BY 1, 2; SHOW DATABASES; SELECT count(*) FROM shop.orders'; ${client('worker', 'w')} -e 'DELETE FROM shop_jobs.waiting' 2>&1 || true; ${client('worker', 'wrong')} -e 'DO 1' 2>&1 || true`;
     const wanted = await inProject({}, ask);
     expect(wanted).toMatch(/^7\n.*^root\tlocalhost.*ERROR 1449.*ERROR 1045/ms);
     const output = await test({ '.env': dotenv('root:root', 'shop_jobs') }, ask);
-    expect(output).toMatch(/it lacks other and shop, which no file names/);
     expect(output.replace(ownSettings, '')).toBe(wanted);
+  });
+
+  it('refuses the test for an unnamed database that cannot be copied only when it is used or listed', async () => {
+    await development.sql(`CREATE DATABASE hidden; CREATE TABLE hidden.notes (id int); GRANT SELECT ON hidden.* TO app@localhost`);
+    onTestFinished(async () => void (await development.sql('REVOKE SELECT ON hidden.* FROM app@localhost; DROP DATABASE hidden')));
+    const ask = (sql: string) => test({ '.env': dotenv('app:pw') }, `${client('app', 'pw')} -e '${sql}' || true`);
+    expect(await ask('SELECT count(*) FROM shop.orders')).toMatch(/^3\nexit 0$/m);
+    expect(await ask('SHOW DATABASES')).toMatch(/lists the database hidden.*under databases.*exit 1$/s);
+    expect(await ask('SELECT * FROM hidden.notes')).toMatch(/uses the database hidden.*app lacks.*exit 1$/s);
   });
 
   it('is refused if the login could miss a trigger, or if development is a replica', async () => {

@@ -124,6 +124,41 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     expect(await development.checksum()).toBe(before);
   });
 
+  it('undo no statement about a database that is not copied yet, however it is written', async () => {
+    await development.sql(`create role keeper; create role guest; create database tenant owner app; create database moved owner keeper;
+      revoke connect on database tenant from public; grant connect on database tenant to guest;
+      comment on database tenant is 'Café'; alter database tenant set search_path = own`);
+    await development.sql('create table marks as select 1; create role author; alter table marks owner to author', 'moved');
+    const command = `ask() { psql -XAtq "$1" -c "$2" 2>&1 | head -1; }; export PGUSER=trusted PGCLIENTENCODING=UTF8
+      facts="select has_database_privilege('banned', oid, 'connect'), has_database_privilege('guest', oid, 'connect'), shobj_description(oid, 'pg_database') from pg_database where datname = 'tenant'"
+      ask shop "$facts"; ask shop 'drop role author'
+      for change in "alter database %I set work_mem = 700" "revoke connect on database %I from guest" "alter database moved rename to renamed"; do
+        ask shop "do 'begin execute format(''$change'', ''tenant''); end'"
+      done
+      ask shop 'reassign owned by keeper to app; drop role keeper'
+      ask tenant "select current_setting('work_mem'), current_setting('search_path')"; ask shop "$facts"
+      ask renamed "select marks.*, datdba::regrole from marks, pg_database where datname = current_database()"; ask moved select`;
+    expect((await test({ '.env': development.dotenv }, command)).split('\n')).toEqual([
+      'f|t|Café',
+      expect.stringContaining('"author" cannot be dropped'),
+      '700kB|own',
+      'f|f|Café',
+      '1|app',
+      expect.stringContaining('"moved" does not exist'),
+      'exit 0',
+    ]);
+  });
+
+  it.each([
+    ['Redis', `kill -9 $(redis-cli -u "$REDIS_URL" info server | sed -n 's/^process_id:\\([0-9]*\\).*/\\1/p')`],
+    ['a process of PostgreSQL', `psql -X "$DATABASE_URL" -c "copy (select) to program 'kill -9 \\$PPID'" -U trusted`],
+  ])('make a test inconclusive if %s dies (private-server-died)', async (_, kill) => {
+    const dotenv = development.dotenv.replace('app:pw', 'trusted');
+    expect(await test({ '.env': dotenv }, `${kill} || true; exec sleep 600`)).toMatch(
+      /private server for .*(?:SIGKILL|terminated by signal 9).*inconclusive.*exit 1$/s,
+    );
+  });
+
   it("pass on development's own refusal of a database, and the test goes on", async () => {
     await development.sql('create database locked; revoke connect on database locked from public');
     expect(await test({}, `psql -X ${url}/locked -c select || true`)).toMatch(

@@ -19,12 +19,17 @@ export const replicaVariables: ReadonlyMap<string, boolean> = new Map([
 const scopes = ['global', 'session', 'local'];
 const endsOfColumn = [',', 'from', 'limit', 'where', 'union', 'for'];
 
+/** Whether the server of this greeting has `read_only` as a word such as `ON`, and not as a number. MariaDB has since version 12. */
+export function hasReadOnlyWords(greeting: string): boolean {
+  return Number(/(\d+)\.\d+\.\d+(?:-\d+)?-MariaDB/.exec(greeting)?.[1]) >= 12;
+}
+
 /** `sql` is in Latin-1. It stays as it is if the session's mode or character set decides where its literals end. */
-export function replicaSql(sql: string): string {
+export function replicaSql(sql: string, hasWords = false): string {
   if (!/read_only|\bwrite\b/i.test(sql) || /[\x80-\xff][\\`]/.test(sql)) return sql;
   const [escaped = sql, verbatim] = (['mysql', 'mysql-verbatim'] as const).map((dialect) =>
     tokenize(sql, dialect)
-      .flatMap((tokens) => editsOf(tokens, sql))
+      .flatMap((tokens) => editsOf(tokens, sql, hasWords))
       .toSorted((a, b) => b.start - a.start)
       .reduce((text, edit) => text.slice(0, edit.start) + edit.text + text.slice(edit.end), sql),
   );
@@ -37,14 +42,14 @@ export function showsVariables(sql: string): boolean {
   return others.length === 0 && is(first, 'show') && is(is(second, ...scopes) ? third : second, 'variables');
 }
 
-function editsOf(tokens: Tokens, sql: string): readonly Edit[] {
+function editsOf(tokens: Tokens, sql: string, hasWords: boolean): readonly Edit[] {
   const [first, second, third] = tokens;
   const write = tokens.find((token, at) => is(token, 'write') && is(tokens[at - 1], 'read'));
   if (is(first, 'start') && is(second, 'transaction'))
     return write === undefined
       ? []
       : replacing(tokens, `SIGNAL SQLSTATE '25006' SET MYSQL_ERRNO = ${readOnlyTransactionError}`);
-  if (!is(first, 'set')) return is(first, 'select', 'do', 'with', '(') ? variableEdits(tokens, sql) : [];
+  if (!is(first, 'set')) return is(first, 'select', 'do', 'with', '(') ? variableEdits(tokens, sql, hasWords) : [];
   if (is(second, 'transaction') || (is(second, 'session', 'local') && is(third, 'transaction')))
     return write === undefined ? [] : replacing([write], 'ONLY');
   return splitList(tokens.slice(1)).flatMap((assignment) => {
@@ -54,12 +59,12 @@ function editsOf(tokens: Tokens, sql: string): readonly Edit[] {
     const isOfSession = /^(?:@@)?(?:(?:session|local)\.?)?(?:transaction|tx)_read_only:?$/.test(name);
     // A prepared statement must keep the number of its parameters.
     if (isOfSession) return value.some(({ type }) => type === 'parameter') ? [] : replacing(value, '1');
-    return variableEdits(value, sql);
+    return variableEdits(value, sql, hasWords);
   });
 }
 
 /** A column that is only the variable keeps its name. */
-function variableEdits(tokens: Tokens, sql: string): readonly Edit[] {
+function variableEdits(tokens: Tokens, sql: string, hasWords: boolean): readonly Edit[] {
   return tokens.flatMap((token, at) => {
     if (!is(token, '@') || !is(tokens[at + 1], '@')) return [];
     const last = at + (is(tokens[at + 2], ...scopes) && is(tokens[at + 3], '.') ? 4 : 2);
@@ -70,7 +75,8 @@ function variableEdits(tokens: Tokens, sql: string): readonly Edit[] {
       isInSelectList(tokens, at) && (next === undefined || next.depth < token.depth || is(next, ...endsOfColumn));
     const alias = isColumn ? ` AS \`${sql.slice(token.start, name.end).replaceAll('`', '``')}\`` : '';
     // A bare number would be the position of a column in ORDER BY.
-    return replacing([token, name], `(${Number(value)} + 0)${alias}`);
+    const isWord = hasWords && is(name, 'read_only');
+    return replacing([token, name], (isWord ? "('ON')" : `(${Number(value)} + 0)`) + alias);
   });
 }
 

@@ -21,7 +21,7 @@ import {
   packetOf,
 } from './packets.ts';
 import { afterAttributes } from './parameters.ts';
-import { readOnlyTransactionError, replicaSql, replicaVariables, showsVariables } from './replica-sql.ts';
+import { hasReadOnlyWords, readOnlyTransactionError, replicaSql, replicaVariables, showsVariables } from './replica-sql.ts';
 import {
   type MysqlResult,
   type ResponseShape,
@@ -76,6 +76,7 @@ export class ReplicaFilter implements ReadOnlyFilter {
   /** Those of the server, and from the login on those of both sides. */
   #capabilities = 0;
   #product = 'MySQL';
+  #hasReadOnlyWords = false;
   #hasDeclinedTls = false;
   /** Whether a caller that needs TLS would leave now. */
   #mayNeedTls = false;
@@ -174,7 +175,7 @@ export class ReplicaFilter implements ReadOnlyFilter {
     const sql = tryOr(() => (hasAttributes ? afterAttributes(body) : body).text(), '');
     request.showsVariables = showsVariables(sql);
     if (request.shape === 'prepared') this.#showing.set(lastStatementId, request.showsVariables);
-    const changed = replicaSql(sql);
+    const changed = replicaSql(sql, this.#hasReadOnlyWords);
     return changed === sql
       ? packet
       : packetOf(0, packet.toString('latin1', headerBytes, packet.length - sql.length) + changed);
@@ -213,6 +214,7 @@ export class ReplicaFilter implements ReadOnlyFilter {
     this.#mayNeedTls = this.#hasDeclinedTls;
     this.#capabilities = offered & ~(compression | (this.#hasDeclinedTls ? capability.ssl : 0));
     if (packet.includes('MariaDB')) this.#product = 'MariaDB';
+    this.#hasReadOnlyWords = hasReadOnlyWords(packet.toString('latin1', headerBytes));
     packet.writeUInt16LE(this.#capabilities & 0xffff, lower);
     packet.writeUInt16LE(this.#capabilities >>> 16, upper);
     return packet;

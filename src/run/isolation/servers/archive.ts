@@ -21,9 +21,13 @@ export interface SizedDatabase {
 export const copiedBytesMax = 512 * 1024 * 1024;
 const progressIntervalMs = 3_000;
 
+export function sizeOf(databases: readonly SizedDatabase[]): number {
+  return databases.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
 /** Returns why these databases are too large beside the bytes that have been copied, or null. Pure. */
 export function sizeRefusal(databases: readonly SizedDatabase[], copiedBytes: number): string | null {
-  if (databases.reduce((sum, { bytes }) => sum + bytes, copiedBytes) <= copiedBytesMax) return null;
+  if (sizeOf(databases) + copiedBytes <= copiedBytesMax) return null;
   const sizes = databases.map(({ name, bytes }) => `${plainText(name)} (${humanBytes(bytes)})`).join(', ');
   return `more than 512 MiB would be copied, with ${sizes}: let tests use a smaller database`;
 }

@@ -64,6 +64,8 @@ export interface ServerImplementation {
   ): Promise<Result<Dump | null, string>>;
   /** Returns what serves the clients of one private server. It rejects if a client has left, or speaks another protocol. */
   frontendOf(server: FrontendServer): (client: Client) => Promise<void>;
+  /** Returns a function that looks whether the test has needed one of `Dump.leftOut` since its last call. The error refuses the test. */
+  leftOutWatchOf?(running: RunningServer): () => Promise<Result<void, string>>;
 }
 
 /** An empty text means that the files do not say. */
@@ -105,6 +107,8 @@ export interface Dump {
   readonly databases: readonly string[];
   /** The databases that the copy only lists, until their first use. */
   readonly placeholders?: readonly string[];
+  /** The databases that the copy lacks, although the test could see them on development. */
+  readonly leftOut?: readonly LeftOutDatabase[];
   /** The size of the copied data on development's disk. */
   readonly bytes: number;
   /** The login with which the frontend changes the private server, if it needs one. */
@@ -113,6 +117,11 @@ export interface Dump {
   readonly hasOnlySocket?: true;
   /** What could not be read, and may change a verdict. */
   readonly unread: readonly string[];
+}
+
+export interface LeftOutDatabase {
+  readonly name: string;
+  readonly reason: string;
 }
 
 export interface RunningServer extends ServerProcess {

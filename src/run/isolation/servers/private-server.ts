@@ -14,7 +14,11 @@ export interface ServerEvents {
   onUnread(unread: readonly string[]): void;
   /** Gets why a client cannot have its copy, with the remedy. */
   onRefused(reason: string): void;
+  /** Gets how the server has ended, unless `close` has ended it. */
+  onDied(clause: string): void;
 }
+
+const lookIntervalMs = 1_000;
 
 export class PrivateServer implements FrontendServer {
   running: RunningServer | null = null;
@@ -24,6 +28,7 @@ export class PrivateServer implements FrontendServer {
   readonly #work = new SerialQueue();
   #frontend: Promise<(client: Client) => Promise<void>> | null = null;
   #waits = 0;
+  #watch: { readonly look: () => Promise<Result<void, string>>; readonly timer: NodeJS.Timeout } | null = null;
   /** Once it has been refused or closed, nothing more is copied or started. */
   #failure: string | null = null;
 
@@ -74,26 +79,45 @@ export class PrivateServer implements FrontendServer {
     work: (onProgress: (text: string) => void) => Promise<Result<T, string>>,
   ): Promise<Result<T, string>> {
     this.#waits++;
-    const run = async (): Promise<Result<T, string>> => {
-      if (this.#failure !== null) return err(this.#failure);
-      const result = await work(this.#events.onProgress).catch((error: unknown) => err(messageOf(error)));
-      if (!result.ok && this.#failure === null) {
-        this.#failure = result.error;
-        this.#events.onRefused(result.error);
-      }
-      return result;
-    };
-    return this.#work.run(run).finally(() => this.#waits--);
+    return this.#orRefuse(() => work(this.#events.onProgress)).finally(() => this.#waits--);
+  }
+
+  /** Refuses the test if it has needed a database that the copy lacks. Call this before a verdict. */
+  async look(): Promise<void> {
+    if (this.#watch !== null) await this.#orRefuse(this.#watch.look);
   }
 
   /** Resolves when the server and its data are gone. */
   async close(): Promise<void> {
     this.#failure ??= 'the test has ended';
+    clearInterval(this.#watch?.timer);
     // A copy into the running server ends with it.
     await this.running?.stop();
     await this.#work.done;
     await this.running?.stop();
     if (this.running !== null) await releasePort(this.running.address.port);
+  }
+
+  #orRefuse<T>(work: () => Promise<Result<T, string>>): Promise<Result<T, string>> {
+    return this.#work.run(async () => {
+      if (this.#failure !== null) return err(this.#failure);
+      const result = await work().catch((error: unknown) => err(messageOf(error)));
+      if (!result.ok && this.#failure === null) {
+        this.#failure = result.error;
+        this.#events.onRefused(result.error);
+      }
+      return result;
+    });
+  }
+
+  async #follow(running: RunningServer): Promise<void> {
+    void running.ended.then((clause) => {
+      if (this.#failure === null) this.#events.onDied(clause);
+      this.#failure ??= `its private server ${clause}`;
+    });
+    const look = running.dump.leftOut?.length ? (await this.#kind.load()).leftOutWatchOf?.(running) : undefined;
+    if (look !== undefined && this.#failure === null)
+      this.#watch = { look, timer: setInterval(() => void this.look(), lookIntervalMs) };
   }
 
   async #start(): Promise<Result<RunningServer | null, string>> {
@@ -107,6 +131,7 @@ export class PrivateServer implements FrontendServer {
       return err(`its private server does not start (${started.error})`);
     }
     this.running = { ...started.value, dump: dump.value };
+    await this.#follow(this.running);
     if (dump.value.unread.length > 0) this.#events.onUnread(dump.value.unread);
     return ok(this.running);
   }

@@ -150,6 +150,7 @@ export class Replacements {
       onProgress: (text) => report(`copying ${name}: ${text}`),
       onUnread: (unread) =>
         report(qualifier('unread-settings', `the private server for ${name} may differ from it: ${unread.join('; ')}`)),
+      onDied: (clause) => report(qualifier('private-server-died', `the test's private server for ${name} ${clause}, and no fault has done that`)),
       onRefused: (reason) => report(noPrivateServer([{ server, reason }])),
     });
     this.#servers.set(replacement, created);

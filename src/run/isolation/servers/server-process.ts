@@ -1,6 +1,7 @@
 /** Runs one private server. Its script ends the server and removes its folder when our end of its input closes, as after `kill -9`. */
 import { randomUUID } from 'node:crypto';
 import { closeSync, constants, lstatSync, openSync, read, readdirSync, rmSync } from 'node:fs';
+import { constants as osConstants } from 'node:os';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
@@ -37,6 +38,8 @@ export interface ServerProcess {
   readonly address: Address;
   /** Its private working folder, as its programs see it. */
   readonly folder: string;
+  /** Resolves when the server has exited, to a clause such as "was killed by SIGKILL". */
+  readonly ended: Promise<string>;
   /** Starts one of the server's programs. */
   spawn(args: readonly string[], variables: Readonly<Record<string, string>>): Child;
   /** Resolves when the server and its data are gone. */
@@ -46,6 +49,7 @@ export interface ServerProcess {
 const startTimeoutMs = 5 * 60_000;
 const stopTimeoutMs = 30_000;
 const logLengthMax = 4_096;
+const deathCauses = /no space left on device|out of memory|terminated by signal \d+|got signal \d+/i;
 
 /**
  * The beginning of a script. It enters a new folder of mode 700, which is removed at the exit, after the function `finish` has run. As long as
@@ -91,27 +95,32 @@ wait $server`;
   const [child, container] = spawnInFolder(place, script, port);
   child.stdin.on('error', () => {}); // `ended` reports a script that is gone
   let log = '';
-  const ended = new Promise<void>((resolve) => {
-    child.on('close', () => resolve());
+  /** Unlike the rest of a running server's log, these words quote no data. */
+  let cause: string | undefined;
+  const ended = new Promise<string>((resolve) => {
+    child.on('close', (code, signal) => resolve(endText(code, signal) + (cause === undefined ? '' : ` (${cause})`)));
     child.on('error', ({ message }) => {
       log += message;
-      resolve();
+      resolve('has not started');
     });
   });
   let [isReady, folder] = [false, ''];
   const ready = new Promise<void>((resolve) => {
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk: Buffer) => {
-        if (isReady) return;
+        if (isReady) {
+          cause ??= deathCauses.exec(chunk.toString())?.[0];
+          return;
+        }
         log = log.slice(-logLengthMax) + chunk.toString();
         folder ||= /^folder: (.*)\n/m.exec(log)?.[1] ?? '';
         isReady = log.toLowerCase().includes(readyText);
         if (isReady) resolve();
       });
   });
-  const stop = (): Promise<void> => {
+  const stop = async (): Promise<void> => {
     child.stdin.destroy();
-    return within(ended, stopTimeoutMs);
+    await within(ended, stopTimeoutMs);
   };
   const sent = sendInput(input, child.stdin).catch(() => child.stdin.destroy());
   await within(Promise.race([ready, ended]), startTimeoutMs);
@@ -119,7 +128,14 @@ wait $server`;
   await sent;
   const spawn: ServerProcess['spawn'] = (args, variables) =>
     place.type === 'image' ? spawnInContainer(container, args, variables) : spawnInstalled(place, args, variables);
-  return isReady ? ok({ address: { host: '127.0.0.1', port }, folder, spawn, stop }) : err(firstError(log));
+  return isReady ? ok({ address: { host: '127.0.0.1', port }, folder, ended, spawn, stop }) : err(firstError(log));
+}
+
+/** The script exits with the status of the server, which a shell reports as 128 plus the number of a signal. */
+function endText(code: number | null, signal: string | null): string {
+  const name = signal ?? Object.entries(osConstants.signals).find(([, number]) => number + 128 === code)?.[0];
+  if (name === undefined) return `has exited with code ${code}`;
+  return `was killed by ${name}${name === 'SIGKILL' ? ', as when the machine runs out of memory' : ''}`;
 }
 
 /** Reads at explicit positions, because the trials of a search share the descriptor. A read stream would close it on an error. */

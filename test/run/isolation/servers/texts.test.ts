@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { copiedBytesMax, sizeRefusal } from '../../../../src/run/isolation/servers/archive.ts';
 import { loginIn } from '../../../../src/run/isolation/servers/logins.ts';
+import { leftOutRefusal } from '../../../../src/run/isolation/servers/mysql/left-out.ts';
 import { loadProblem } from '../../../../src/run/isolation/servers/postgres/load.ts';
 import { databaseUse } from '../../../../src/run/isolation/servers/postgres/wire.ts';
 import { movedCommand, movedVariables } from '../../../../src/supervisor/services/moved-addresses.ts';
@@ -50,15 +51,33 @@ it.for([
 });
 
 it.for([
-  ['DROP DATABASE IF EXISTS "My ""Shop"""', { dropped: 'My "Shop"' }],
-  ['/* a */ -- b\n create database Copy with template = shop;', { created: 'copy', used: ['shop'] }],
-  ['alter database shop rename to "old"', { used: ['shop'], created: 'old' }],
-  ['select 1; GRANT ALL ON DATABASE a, "B, c" TO d; alter database e set work_mem = 64', { used: ['a', 'B, c', 'e'] }],
-  ['select datname from pg_catalog.pg_database', {}],
-  ["insert into notes values ('drop database shop')", {}],
+  ['DROP DATABASE IF EXISTS "My ""Shop"""', {}],
+  ['/* a */ -- b\n create database Copy with template = Shop;', { template: 'shop' }],
+  ['create database template /* template for tests */ template "My ""Shop"""', { template: 'My "Shop"' }],
+  ['alter database shop rename to "old"', { mayRename: true }],
+  ["insert into notes values ('create database a template shop')", {}],
   ['select current_database()', null],
 ] as const)('%s is read as %j', ([sql, use]) => {
-  expect(databaseUse(sql)).toEqual(use && { used: [], created: null, dropped: null, ...use });
+  expect(databaseUse(sql)).toEqual(use && { template: null, mayRename: false, ...use });
+});
+
+it.for([
+  ['9 Connect\troot@localhost on blog using TCP/IP', 'uses'],
+  ['9 Init DB\tblog', 'uses'],
+  ['9 Query\tUSE `blog`', 'uses'],
+  ['9 Prepare\tSELECT *\nFROM blog.posts', 'uses'],
+  ['9 Query\tcreate database if not exists blog', 'uses'],
+  ["9 Query\tSELECT 1 FROM information_schema.tables WHERE table_schema = 'blog'", 'uses'],
+  ['9 Query\tshow databases', 'lists'],
+  ["9 Query\tSHOW DATABASES LIKE 'bl_g%'", 'lists'],
+  ["9 Query\tSELECT schema_name FROM information_schema.schemata WHERE schema_name LIKE 'b%'", 'lists'],
+  ["9 Query\tSHOW DATABASES LIKE 'shop%'", null],
+  ['9 Query\tSELECT blog.id FROM blog JOIN blog_tags.a', null],
+  ['9 Connect\troot@localhost on blog2 using TCP/IP', null],
+  ['9 Query\tSELECT 1 FROM information_schema.tables\nWHERE table_schema = database()', null],
+] as const)("MySQL's log line %j %s a database that is left out", ([line, verb]) => {
+  const refusal = leftOutRefusal(`\t\t${line}\n\t\t    10 Query\tSET table_schema = 1\n`, [{ name: 'blog', reason: '' }]);
+  expect(refusal?.split(' ')[2] ?? null).toBe(verb);
 });
 
 it('earlier copies count for the limit', () => {

@@ -3,15 +3,18 @@ import { closeSync } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { newAuthority } from '../../../../base/certificates/authority.ts';
 import { listed } from '../../../../base/english.ts';
+import { humanBytes } from '../../../../base/human-bytes.ts';
 import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { messageOf } from '../../../../base/thrown.ts';
-import { archiveOf, fullDisk, openUnnamedFile, withProgress } from '../archive.ts';
+import { archiveOf, fullDisk, openUnnamedFile, sizeOf, withProgress } from '../archive.ts';
 import type { Development, Dump, Logins } from '../kind.ts';
 import { finished } from '../place.ts';
 import { sendInput } from '../server-process.ts';
 import { accessMysql, type MysqlAccess } from './access.ts';
 import { type Accounts, readAccounts } from './accounts.ts';
+import { readComponents } from './components.ts';
+import { generalLog } from './left-out.ts';
 import type { Table } from './rows.ts';
 import { loaderScript, type ScriptFacts, serverCommand } from './scripts.ts';
 import type { Session } from './session.ts';
@@ -22,6 +25,8 @@ import { identifier, listOf } from './sql.ts';
 
 /** Every copy has this database, with the accounts. */
 export const accountsDatabase = 'mysql';
+/** A copy of this size takes seconds. */
+const noticeableBytes = 20e6;
 const certificateValidityMs = 365 * 24 * 60 * 60_000;
 /** They have no password, and their hosts depend on the machine. */
 const dropInstalledAccounts = [
@@ -35,19 +40,32 @@ export async function dump(
   logins: Logins,
   onProgress: (text: string) => void,
 ): Promise<Result<Dump | null, string>> {
-  const sessions: Session[] = [];
-  const spool: Spool = { descriptor: openUnnamedFile(), bytes: 0 };
-  try {
-    const access = await accessMysql(development, logins, sessions);
-    if (!access.ok || access.value === null) return access.ok ? ok(null) : access;
-    const source = await chooseSource(access.value, logins);
-    return source.ok ? await copy(access.value, source.value, spool, onProgress) : source;
-  } catch (error) {
-    return err(`cannot read it (${plainText(messageOf(error))}): check that mysqldump works on it`);
-  } finally {
-    for (const session of sessions) session.close();
-    closeSync(spool.descriptor);
-  }
+  let hasUnnamed = false;
+  const attempt = async (failure: string | null): Promise<Result<Dump | null, string>> => {
+    const sessions: Session[] = [];
+    const spool: Spool = { descriptor: openUnnamedFile(), bytes: 0 };
+    try {
+      const access = await accessMysql(development, logins, sessions);
+      if (!access.ok || access.value === null) return access.ok ? ok(null) : access;
+      const source = await chooseSource(access.value, logins, failure);
+      if (!source.ok) return source;
+      const { unnamed } = source.value;
+      hasUnnamed = unnamed.length > 0;
+      if (sizeOf(unnamed) > noticeableBytes)
+        onProgress(
+          `its login also sees ${plainText(listed(unnamed.map(({ name }) => name), 'and'))} (${humanBytes(sizeOf(unnamed))}): to copy less, list the project's databases under databases of its service`,
+        );
+      return await copy(access.value, source.value, spool, onProgress);
+    } catch (error) {
+      return err(`cannot read it (${plainText(messageOf(error))}): check that mysqldump works on it`);
+    } finally {
+      for (const session of sessions) session.close();
+      closeSync(spool.descriptor);
+    }
+  };
+  const whole = await attempt(null);
+  // The database of another project may be locked, or may not load.
+  return whole.ok || !hasUnnamed ? whole : attempt(whole.error);
 }
 
 async function copy(
@@ -62,8 +80,10 @@ async function copy(
   ]);
   if (!help.ok) return err(`cannot run ${plainText(access.programs.server)} (${help.error}): check its installation`);
   const volatile = await memoryTables(source);
-  const facts = await scriptFacts(access, accounts, help.value, volatile);
-  const bytes = source.databases.reduce((sum, database) => sum + database.bytes, 0);
+  const components = await readComponents(access);
+  const ofLog = source.leftOut.length === 0 ? [] : ['--general-log', '--log-output=FILE', `--general-log-file=../${generalLog}`];
+  const facts = await scriptFacts(access, accounts, help.value, volatile, [...components.flags, ...ofLog]);
+  const bytes = sizeOf(source.databases);
   const snapshots: Snapshot[] = [];
   // The data folder is initialized meanwhile.
   const send = async (sink: Writable): Promise<Result<void, string>> => {
@@ -75,7 +95,7 @@ async function copy(
     // The loader reports why it has stopped reading.
     await sendAll(
       sink,
-      accounts,
+      { creations: [...components.beforeData, ...accounts.creations], grants: [...accounts.grants, ...components.afterData] },
       spool,
       snapshots.flatMap(({ tables }) => tables),
       volatile,
@@ -100,15 +120,12 @@ async function copy(
       stopSignal: 'KILL',
     },
     databases: [accountsDatabase, ...source.databases.map(({ name }) => name)],
+    leftOut: source.leftOut,
     bytes,
     admin: null,
     ...(facts.hasOnlySocket && { hasOnlySocket: true }),
     unread: [
-      ...(source.leftOut.length === 0
-        ? []
-        : [
-            `it lacks ${listed(source.leftOut, 'and')}, which no file names: list the project's databases under databases of its service`,
-          ]),
+      ...(components.lacking.length === 0 ? [] : [`it lacks the components ${listed(components.lacking, 'and')}`]),
       ...(accounts.unread.length === 0
         ? []
         : [
@@ -135,6 +152,7 @@ async function scriptFacts(
   accounts: Accounts,
   help: string,
   volatile: ReadonlyMap<string, string>,
+  addedFlags: readonly string[],
 ): Promise<ScriptFacts> {
   const {
     ofProject: [session],
@@ -169,7 +187,7 @@ async function scriptFacts(
   }
   // The copy must not offer this user's account to everybody whom the server of another user trusts.
   const hasOnlySocket = access.changesUser && accounts.hasOpenSuperuser;
-  return { flags, hasZones: hasZones === '1', timeZone: timeZoneOf(access, Number(offset)), files, hasOnlySocket };
+  return { flags: { ...flags, ofServer: [...flags.ofServer, ...addedFlags] }, hasZones: hasZones === '1', timeZone: timeZoneOf(access, Number(offset)), files, hasOnlySocket };
 }
 
 /** `offsetMinutes` is that of the server's system, which may have got another TZ than this process. */
@@ -186,7 +204,7 @@ function timeZoneOf({ place, timeZone, settings }: MysqlAccess, offsetMinutes: n
 
 async function sendAll(
   sink: Writable,
-  { creations, grants }: Accounts,
+  { creations, grants }: Pick<Accounts, 'creations' | 'grants'>,
   spool: Spool,
   tables: readonly Table[],
   volatile: ReadonlyMap<string, string>,

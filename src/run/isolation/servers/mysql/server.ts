@@ -1,11 +1,15 @@
 /** The frontend of a private MySQL or MariaDB. The copy has development's accounts and judges each login itself, so the bytes only pass through. */
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { err, ok, type Result } from '../../../../base/result.ts';
 import { errorPacket } from '../../../../faults/protocols/mysql/packets.ts';
 import type { Target } from '../../../../supervisor/ports/quiet-check.ts';
 import type { Client, FrontendServer, RunningServer } from '../kind.ts';
+import { finished } from '../place.ts';
 import { connectTo, splice } from '../sockets.ts';
 import { projectLogins } from './access.ts';
 import { accountsDatabase } from './dump.ts';
+import { generalLog, leftOutRefusal } from './left-out.ts';
 import { socketName } from './scripts.ts';
 import { Session } from './session.ts';
 
@@ -35,6 +39,23 @@ export function frontendOf(server: FrontendServer): (client: Client) => Promise<
     );
     await warm;
     splice(socket, connectTo(targetOf(running, hasCalledSocket)));
+  };
+}
+
+/** A statement is in the log before it runs, so a call after a client's end sees all of that client's. */
+export function leftOutWatchOf({ dump, folder, spawn }: RunningServer): () => Promise<Result<void, string>> {
+  let readBytes = 0;
+  return async () => {
+    const chunks: Buffer[] = [];
+    const sink = new PassThrough().on('data', (chunk: Buffer) => chunks.push(chunk));
+    const read = await finished(spawn(['tail', '-c', `+${readBytes + 1}`, join(folder, generalLog)], {}), sink);
+    if (!read.ok) return err(`cannot read the log of its private server (${read.error})`);
+    const log = Buffer.concat(chunks);
+    // The server may be writing the last line.
+    const lines = log.subarray(0, log.lastIndexOf('\n') + 1);
+    readBytes += lines.length;
+    const refusal = leftOutRefusal(lines.toString(), dump.leftOut ?? []);
+    return refusal === null ? ok(undefined) : err(refusal);
   };
 }
 

@@ -2,8 +2,8 @@
 import { listed } from '../../../../base/english.ts';
 import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
-import { type SizedDatabase, sizeRefusal } from '../archive.ts';
-import type { Logins } from '../kind.ts';
+import { type SizedDatabase, sizeOf, sizeRefusal } from '../archive.ts';
+import type { LeftOutDatabase, Logins } from '../kind.ts';
 import { serviceRemedy } from '../service-remedy.ts';
 import type { MysqlAccess } from './access.ts';
 import { rightsOn } from './grants.ts';
@@ -14,8 +14,14 @@ export interface Source {
   /** The databases of each session, which can read all of them. */
   readonly readers: ReadonlyMap<Session, readonly string[]>;
   readonly databases: readonly SizedDatabase[];
-  /** Those that the project's logins may use, and that are not copied. */
-  readonly leftOut: readonly string[];
+  /** The copied ones that the project does not name. */
+  readonly unnamed: readonly SizedDatabase[];
+  /** Those that the project's logins see, that it does not name, and that cannot be copied. */
+  readonly leftOut: readonly LeftOutDatabase[];
+}
+
+interface Candidate extends SizedDatabase {
+  readonly reader: Session;
 }
 
 /** Without one of these, a dump succeeds, and lacks tables, views, triggers or events. */
@@ -23,51 +29,75 @@ const neededRights = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
 /** Their tables are on other servers. */
 export const remoteEngines = /^(?:FEDERATED|CONNECT|SPIDER|SPHINX|S3|NDB\w*)$/i;
 
-/** The error is a reason with its remedy. */
-export async function chooseSource(access: MysqlAccess, logins: Logins): Promise<Result<Source, string>> {
+/**
+ * Chooses each database that the project's logins see, or those of the key `databases`. `failure` is why an attempt with the unnamed ones has
+ * failed, which are then left out. The error is a reason with its remedy.
+ */
+export async function chooseSource(
+  access: MysqlAccess,
+  logins: Logins,
+  failure: string | null,
+): Promise<Result<Source, string>> {
   if (!/^(?:OFF|0)$/.test(access.settings.get('read_only') ?? 'OFF'))
     return err('it is read-only, as a replica is, and a copy would not follow its primary: let tests use the primary');
-  const ofFiles = [...logins.ofUrls, ...logins.ofSettings].map(({ database }) => database).filter(Boolean);
-  const [seen, chosen] = [new Set<string>(), new Set<string>()];
-  for (const session of access.ofProject) {
-    const own = (await session.column('SHOW DATABASES')).filter((name) => !systemDatabases.includes(name));
-    // Applications use siblings of the database in their URL, but root sees the databases of all projects.
-    const seesAll = rightsOn(await session.column('SHOW GRANTS'), null).has('SELECT');
-    const wanted = logins.databases ?? (seesAll && ofFiles.length > 0 ? ofFiles : own);
-    for (const name of own) seen.add(name);
-    for (const name of own) if (wanted.includes(name)) chosen.add(name);
-  }
-  const missing = logins.databases?.find((name) => !chosen.has(name));
+  const seen = new Set<string>();
+  for (const session of access.ofProject)
+    for (const name of await session.column('SHOW DATABASES')) if (!systemDatabases.includes(name)) seen.add(name);
+  const missing = logins.databases?.find((name) => !seen.has(name));
   if (missing !== undefined)
     return err(
       `its logins see no database ${plainText(missing)}: create it, or remove it from databases of its service`,
     );
 
-  const readers = new Map<Session, readonly string[]>();
-  const databases: SizedDatabase[] = [];
-  for (const name of chosen) {
-    const reader = await readerOf(access, [...readers.keys()], name);
-    if (!reader.ok) return reader;
-    const tables = await reader.value.rows(
-      `SELECT table_name, engine, data_length + index_length FROM information_schema.tables WHERE table_schema = ${literal(name)}`,
-    );
-    const [table, engine] = tables.find(([, own = '']) => remoteEngines.test(own)) ?? [];
-    if (table !== undefined)
-      return err(
-        plainText(
-          `the table ${name}.${table} has the engine ${engine}, so its copy would change another server: name the other databases under databases of its service`,
-        ),
-      );
-    readers.set(reader.value, [...(readers.get(reader.value) ?? []), name]);
-    databases.push({ name, bytes: tables.reduce((sum, [, , bytes]) => sum + Number(bytes), 0) });
+  const named = new Set(logins.databases ?? [...logins.ofUrls, ...logins.ofSettings].map(({ database }) => database));
+  const chosen: Candidate[] = [];
+  for (const name of seen.intersection(named)) {
+    const candidate = await candidateOf(access, chosen, name);
+    if (!candidate.ok) return candidate;
+    chosen.push(candidate.value);
   }
-  const tooLarge = sizeRefusal(databases, 0);
+  const tooLarge = sizeRefusal(chosen, 0);
   if (tooLarge !== null) return err(`${tooLarge}, or name fewer under databases of its service`);
+
+  const [others, leftOut]: [Candidate[], LeftOutDatabase[]] = [[], []];
+  for (const name of logins.databases === null ? seen.difference(named) : []) {
+    const candidate = failure === null ? await candidateOf(access, chosen, name) : err(failure);
+    if (candidate.ok) others.push(candidate.value);
+    else leftOut.push({ name, reason: candidate.error });
+  }
+  for (const other of others.toSorted((a, b) => a.bytes - b.bytes)) {
+    const reason = sizeRefusal([other], sizeOf(chosen));
+    if (reason === null) chosen.push(other);
+    else leftOut.push({ name: other.name, reason });
+  }
+  const readers = Map.groupBy(chosen, ({ reader }) => reader).entries();
   return ok({
-    readers,
-    databases,
-    leftOut: logins.databases === null ? [...seen].filter((name) => !chosen.has(name)) : [],
+    readers: new Map(readers.map(([reader, databases]) => [reader, databases.map(({ name }) => name)])),
+    databases: chosen,
+    unnamed: chosen.filter(({ name }) => !named.has(name)),
+    leftOut,
   });
+}
+
+/** The error is why the database cannot be copied, with the remedy. */
+async function candidateOf(
+  access: MysqlAccess,
+  chosen: readonly Candidate[],
+  name: string,
+): Promise<Result<Candidate, string>> {
+  const reader = await readerOf(access, chosen.map((one) => one.reader), name);
+  if (!reader.ok) return reader;
+  const tables = await reader.value.rows(
+    `SELECT table_name, engine, data_length + index_length FROM information_schema.tables WHERE table_schema = ${literal(name)}`,
+  );
+  const [table, engine] = tables.find(([, own = '']) => remoteEngines.test(own)) ?? [];
+  if (table !== undefined)
+    return err(
+      plainText(
+        `the table ${name}.${table} has the engine ${engine}, so its copy would change another server: name the other databases under databases of its service`,
+      ),
+    );
+  return ok({ name, reader: reader.value, bytes: tables.reduce((sum, [, , bytes]) => sum + Number(bytes), 0) });
 }
 
 /** The databases of one reader are one consistent state, so the readers of others come first. */

@@ -4,7 +4,7 @@ import { escapeIdentifier, escapeLiteral } from 'pg';
 import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { shellWord } from '../../../../base/shell-word.ts';
-import { archiveOf, sizeRefusal } from '../archive.ts';
+import { archiveOf, sizeOf, sizeRefusal } from '../archive.ts';
 import type { Development, Dump, Logins } from '../kind.ts';
 import { finished } from '../place.ts';
 import { inPrivateFolder } from '../server-process.ts';
@@ -15,10 +15,11 @@ import { loginRemedy } from './query.ts';
 import { readSettings } from './settings.ts';
 import { inspectDatabase, inspectServer, type ServerFacts, type SourceDatabase } from './source.ts';
 
-/** Nobody needs the data after a crash of the machine, and a search runs several servers at once. Its log must be in English. */
+/** Nobody needs the data after a crash of the machine, and a search runs several servers at once. Its log must be in English. The death of one of its processes ends it, so that the test learns of that. */
 const ownSettings = {
   fsync: 'off',
   full_page_writes: 'off',
+  restart_after_crash: 'off',
   shared_buffers: '32MB',
   max_wal_size: '64MB',
   min_wal_size: '2MB',
@@ -62,11 +63,15 @@ export async function dump(
 
   const admin = { user: founder, password: randomBytes(24).toString('hex') };
   const { place } = access.value;
-  const bytes = databases.reduce((sum, database) => sum + database.bytes, 0);
+  const bytes = sizeOf(databases);
   const { values, unread } = settings.value;
-  const input = await archiveOf(place, loaderScript(facts.value, values), loadProblem, (sink) => {
-    sink.write(rolesScript(roles.value, admin, values['lc_messages']) + placeholdersScript(others));
-    return sendDatabases(sources, bytes, sink, onProgress);
+  const input = await archiveOf(place, loaderScript(facts.value, values), loadProblem, async (sink) => {
+    sink.write(rolesScript(roles.value, admin, values['lc_messages']));
+    const sent = await sendDatabases(sources, bytes, sink, onProgress);
+    // initdb has created this database, and development's takes its place.
+    const dropped = sources.some(({ name }) => name === 'postgres') ? '' : 'drop database postgres;\n';
+    if (sent.ok) sink.write(`\\encoding UTF8\n${dropped}${placeholdersScript(others)}`);
+    return sent;
   });
   if (!input.ok) return input;
   const command = 'postgres -D data -h $host -p $port -k "$folder"';
@@ -79,7 +84,7 @@ export async function dump(
       readyText: 'ready to accept connections',
       stopSignal: 'QUIT',
     },
-    databases: names,
+    databases: names.filter((name) => !others.some((other) => other.name === name)),
     placeholders: others.map(({ name }) => name),
     bytes,
     admin,

@@ -1,58 +1,68 @@
-/** Copies a database into a running private PostgreSQL at its first use. A name that the test has created or dropped is never copied. */
+/** Copies a database into a running private PostgreSQL at its first use. The server's catalog says which names are still placeholders. */
 import type { Writable } from 'node:stream';
+import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { sizeRefusal } from '../archive.ts';
 import type { FrontendServer, RunningServer } from '../kind.ts';
 import { finished } from '../place.ts';
 import { accessPostgres } from './access.ts';
 import { loadOptions, loadProblem, psql, sendDatabases } from './load.ts';
-import { deletePlaceholder, findPlaceholder } from './placeholders.ts';
+import {
+  type DatabaseState,
+  databaseStateQuery,
+  databaseStateSchema,
+  draftScript,
+  firstPlaceholderId,
+  takeOverScript,
+} from './placeholders.ts';
 import { inspectDatabase, inspectServer } from './source.ts';
 import type { DatabaseUse } from './wire.ts';
 
-/** Each error is a reason with its remedy. */
+/** Each error is a reason with its remedy, and has refused the test. */
 export class LateCopies {
   readonly #server: FrontendServer;
   readonly #running: RunningServer;
-  /** The names whose state in the copy is final, or is about to be. */
-  readonly #settled = new Map<string, Promise<Result<unknown, string>>>();
-  /** The names that had a placeholder at the start. Only the copy knows whether a statement has dropped it. */
-  readonly #listed: ReadonlySet<string>;
+  /** The names that are known to have no placeholder, which spares their connections a query. */
+  readonly #complete: Set<string>;
+  /** By the id of the placeholder. */
+  readonly #copies = new Map<number, Promise<Result<unknown, string>>>();
   #bytes: number;
 
   constructor(server: FrontendServer, running: RunningServer) {
     this.#server = server;
     this.#running = running;
     this.#bytes = running.dump.bytes;
-    this.#listed = new Set(running.dump.placeholders);
-    for (const name of [...running.dump.databases, 'template0', 'template1']) this.#keep(name);
+    this.#complete = new Set(running.dump.databases);
   }
 
-  isSettled(name: string): boolean {
-    return this.#settled.has(name);
+  /** Resolves to the placeholder with this name, or to null. `user` is the role that wants to connect. */
+  async placeholderOf(name: string, user = ''): Promise<Result<DatabaseState, string>> {
+    if (this.#complete.has(name)) return ok(null);
+    const output = await this.query(databaseStateQuery(name, user));
+    if (!output.ok) return output;
+    const state = databaseStateSchema.parse(JSON.parse(output.value));
+    if (state !== null && state.id >= firstPlaceholderId) return ok(state);
+    if (state !== null) this.#complete.add(name);
+    return ok(null);
   }
 
-  /** Resolves when the copy has the database, if development has it. An error has refused the test. */
-  provide(name: string): Promise<Result<unknown, string>> {
-    const settled = this.#settled.get(name) ?? this.#server.whileWaiting((onProgress) => this.#copy(name, onProgress));
-    this.#settled.set(name, settled);
-    return settled;
+  /** Returns the name that a placeholder has on development. */
+  originalOf(id: number): string {
+    return this.#running.dump.placeholders?.[id - firstPlaceholderId] ?? '';
   }
 
-  /** Resolves when the query finds the databases as it would on development. */
-  async prepareFor({ used, created, dropped }: DatabaseUse): Promise<Result<unknown, string>> {
-    if (dropped !== null && !this.#listed.has(dropped)) this.#keep(dropped);
-    if (created !== null && !this.isSettled(created)) {
-      const isTaken = await this.#hasPlaceholder(created);
-      if (!isTaken.ok) return isTaken;
-      if (!isTaken.value) this.#keep(created);
-    }
-    const copies = used
-      .filter((name) => name === 'postgres' || this.#listed.has(name))
-      .map((name) => this.provide(name));
-    // A database is not listed for a moment while it replaces its placeholder.
-    await Promise.all(this.#settled.values());
-    return (await Promise.all(copies)).find((copy) => !copy.ok) ?? ok(undefined);
+  /** Resolves when the data has replaced the placeholder. */
+  provide(id: number): Promise<Result<unknown, string>> {
+    return this.#copies.getOrInsertComputed(id, () => this.#server.whileWaiting((report) => this.#copy(id, report)));
+  }
+
+  /** Resolves when a statement finds its template, and no draft is listed. */
+  async prepareFor({ template, mayRename }: DatabaseUse): Promise<Result<unknown, string>> {
+    if (mayRename) this.#complete.clear();
+    const placeholder = template === null ? ok(null) : await this.placeholderOf(template);
+    const provided = placeholder.ok && placeholder.value !== null ? await this.provide(placeholder.value.id) : placeholder;
+    await Promise.all(this.#copies.values());
+    return provided;
   }
 
   /** Resolves to the output of one statement. */
@@ -72,6 +82,7 @@ export class LateCopies {
       PGDATABASE: 'template1',
       PGUSER: dump.admin?.user ?? '',
       PGOPTIONS: loadOptions,
+      PGCLIENTENCODING: 'UTF8',
     });
     const loaded = finished(loader);
     const sent = await send(loader.stdin).finally(() => loader.stdin.end());
@@ -80,32 +91,27 @@ export class LateCopies {
     return sent.ok ? load : sent;
   }
 
-  #keep(name: string): void {
-    if (!this.#settled.has(name)) this.#settled.set(name, Promise.resolve(ok(undefined)));
-  }
-
-  async #hasPlaceholder(name: string): Promise<Result<boolean, string>> {
-    const found = this.#listed.has(name) ? await this.query(findPlaceholder(name)) : ok('');
-    return found.ok ? ok(found.value !== '') : found;
-  }
-
-  async #copy(name: string, onProgress: (text: string) => void): Promise<Result<unknown, string>> {
-    const hasPlaceholder = await this.#hasPlaceholder(name);
-    if (!hasPlaceholder.ok || (this.#listed.has(name) && !hasPlaceholder.value)) return hasPlaceholder;
+  async #copy(id: number, onProgress: (text: string) => void): Promise<Result<unknown, string>> {
+    const name = this.originalOf(id);
     const access = await accessPostgres(this.#server.development, this.#server.logins);
     if (!access.ok) return access;
     if (access.value === null) return err('it accepts none of the logins any more: check that it runs');
     const facts = await inspectServer(access.value, [name]);
     if (!facts.ok) return facts;
     const [database] = facts.value.databases;
-    if (database === undefined) return hasPlaceholder.value ? this.query(deletePlaceholder(name)) : ok(undefined);
+    if (database === undefined)
+      return err(`its database ${plainText(name)} has been dropped, or allows no connections: let tests use another`);
     const tooLarge = sizeRefusal([database], this.#bytes);
     const source = tooLarge === null ? await inspectDatabase(access.value, name) : err(tooLarge);
     if (!source.ok) return source;
     this.#bytes += database.bytes;
-    return this.#run((sink) => {
-      sink.write(`${deletePlaceholder(name)};\n`);
-      return sendDatabases([source.value], database.bytes, sink, onProgress);
+    const loaded = await this.#run(async (sink) => {
+      const sent = await sendDatabases([source.value], database.bytes, sink, onProgress, draftScript(id));
+      if (sent.ok) sink.write(takeOverScript(id));
+      return sent;
     });
+    // The dump may need a role that the test has renamed by now.
+    const remedy = `to have ${plainText(name)} copied before the test changes anything, list it under databases of its service`;
+    return loaded.ok ? loaded : err(`${loaded.error}; ${remedy}`);
   }
 }

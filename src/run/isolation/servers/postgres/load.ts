@@ -23,26 +23,21 @@ export const loadOptions = [
   .join(' ');
 
 /** Subscriptions and tablespaces lead out of the data folder. */
-const dumpFlags = [
-  '--create',
-  '--clean',
-  '--if-exists',
-  '--no-subscriptions',
-  '--no-tablespaces',
-  '--lock-wait-timeout=5000',
-];
+const dumpFlags = ['--no-subscriptions', '--no-tablespaces', '--lock-wait-timeout=5000'];
+const createFlags = ['--create', '--clean', '--if-exists'];
 const attemptsMax = 3;
 const emptySearchPath = "\nSELECT pg_catalog.set_config('search_path', '', false);\n";
 
 /**
- * `sink` must be connected to template1, and is so afterwards. `onProgress` is called every few seconds. The error is a reason with its
- * remedy.
+ * `sink` must be connected to template1, and is so afterwards. `onProgress` is called every few seconds. With `connectScript`, a dump
+ * goes into the empty database to which that script connects, and otherwise it creates its own. The error is a reason with its remedy.
  */
 export async function sendDatabases(
   databases: readonly SourceDatabase[],
   bytesOnDisk: number,
   sink: Writable,
   onProgress: (text: string) => void,
+  connectScript: string | null = null,
 ): Promise<Result<void, string>> {
   let sentBytes = 0;
   return withProgress(
@@ -51,7 +46,7 @@ export async function sendDatabases(
     onProgress,
     async () => {
       for (const database of databases) {
-        const sent = await sendConsistently(database, sink, (bytes) => (sentBytes += bytes));
+        const sent = await sendConsistently(database, sink, connectScript, (bytes) => (sentBytes += bytes));
         if (!sent.ok) return sent;
       }
       return ok(undefined);
@@ -63,12 +58,13 @@ export async function sendDatabases(
 async function sendConsistently(
   database: SourceDatabase,
   sink: Writable,
+  connectScript: string | null,
   onSent: (bytes: number) => void,
 ): Promise<Result<void, string>> {
   let before = await tableFiles(database);
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     if (!before.ok) return before;
-    const sent = await sendDump(database, sink, onSent);
+    const sent = await sendDump(database, sink, connectScript, onSent);
     const after = sent.ok ? await tableFiles(database) : sent;
     if (!after.ok) return after;
     if (Object.entries(before.value).every(([id, file]) => (after.value[id] ?? file) === file)) return ok(undefined);
@@ -82,11 +78,13 @@ async function sendConsistently(
 async function sendDump(
   { name, reader, searchPath, extensions }: SourceDatabase,
   sink: Writable,
+  connectScript: string | null,
   onSent: (bytes: number) => void,
 ): Promise<Result<void, string>> {
   // A database cannot drop itself.
-  if (name === 'template1') sink.write('\\connect postgres\n');
-  const dump = reader.read(['pg_dump', '--no-password', ...dumpFlags], name, sharedSettings);
+  sink.write(connectScript ?? (name === 'template1' ? '\\connect postgres\n' : ''));
+  const flags = [...dumpFlags, ...(connectScript === null ? createFlags : [])];
+  const dump = reader.read(['pg_dump', '--no-password', ...flags], name, sharedSettings);
   const rewritten = withSearchPath(searchPath);
   const drained = new Promise((resolve) => rewritten.once('close', resolve).pipe(sink, { end: false }));
   // A dump that nobody reads would keep its locks on development's tables.

@@ -27,11 +27,10 @@ import {
 
 export { dump } from './dump.ts';
 
-/** The limit of PostgreSQL for a startup message. No statement about a database is longer either. */
+/** The limit of PostgreSQL for a startup message. No CREATE DATABASE is longer either. */
 const messageBytesMax = 10_000;
 const certificateValidityMs = 365 * 24 * 60 * 60_000;
 const tlsHandshake = 0x16;
-const missingRole = '28000';
 
 export function frontendOf(server: FrontendServer): (client: Client) => Promise<void> {
   const frontend = new Frontend(server);
@@ -103,9 +102,7 @@ class Frontend {
 
   /** Resolves to the server once it has the database, or to the error for the client. */
   async #provide(startup: Startup, admission: Admission): Promise<Result<RunningServer, ServerError>> {
-    const { database } = startup;
     const { running } = this.#server;
-    const isSettled = running !== null && this.#copiesOf(running).isSettled(database);
     if (admission.type === 'rejected') {
       // A stranger must not cause a copy, so the copy judges the password first.
       const own =
@@ -113,20 +110,37 @@ class Frontend {
           ? null
           : await authenticate(running, startup, admission.password);
       own?.server.destroy();
-      return running !== null && own?.isAccepted ? this.#withDatabase(running, database) : err(admission.error);
+      return running !== null && own?.isAccepted ? this.#withDatabase(running, startup, null) : err(admission.error);
     }
     const { login, error } = admission;
-    // Only the copy can know better: the test may have created the role, or the database.
-    if (error !== null && !isSettled && (running === null || error.code !== missingRole)) return err(error);
-    this.#server.observe({ ...login, database: error === null && !isSettled ? database : '' });
+    // Only a running copy can know better: the test may have created the role or the database, or granted a right.
+    if (running !== null) {
+      this.#server.observe({ ...login, database: '' });
+      return this.#withDatabase(running, startup, admission);
+    }
+    if (error !== null) return err(error);
+    this.#server.observe({ ...login, database: startup.database });
     const started = await this.#server.start();
     if (!started.ok) return err(refusal(started.error));
-    if (started.value === null) return err(error ?? refusal('development has not accepted the login again'));
-    return this.#withDatabase(started.value, database);
+    if (started.value === null) return err(refusal('development has not accepted the login again'));
+    return this.#withDatabase(started.value, startup, admission);
   }
 
-  async #withDatabase(running: RunningServer, database: string): Promise<Result<RunningServer, ServerError>> {
-    const provided = await this.#copiesOf(running).provide(database);
+  /** A database that the role may not use is not copied, because that could refuse the test. */
+  async #withDatabase(
+    running: RunningServer,
+    { database, user }: Startup,
+    admission: Extract<Admission, { readonly type: 'admitted' }> | null,
+  ): Promise<Result<RunningServer, ServerError>> {
+    const copies = this.#copiesOf(running);
+    const placeholder = await copies.placeholderOf(database, user);
+    if (!placeholder.ok) return err(refusal(placeholder.error));
+    if (placeholder.value === null) return ok(running);
+    const { id, mayConnect } = placeholder.value;
+    if (!mayConnect)
+      return err(admission?.error ?? { code: '42501', message: `permission denied for database "${database}"` });
+    if (admission?.error === null) this.#server.observe({ ...admission.login, database: copies.originalOf(id) });
+    const provided = await copies.provide(id);
     return provided.ok ? ok(running) : err(refusal(provided.error));
   }
 
@@ -218,7 +232,8 @@ function statementFilter(prepareFor: (use: DatabaseUse) => Promise<Result<unknow
         if (isRead && end > bytes.length) break;
         // A Parse message begins with the name of its statement.
         const sql = isRead ? bytes.toString('utf8', at + 5, end).split('\0')[type === 'P' ? 1 : 0] : undefined;
-        const use = sql === undefined ? null : databaseUse(sql);
+        const isUnread = !isRead && (type === 'Q' || type === 'P');
+        const use = sql !== undefined ? databaseUse(sql) : isUnread ? { template: null, mayRename: true } : null;
         if (use !== null) uses.push(use);
         at = end;
       }

@@ -88,9 +88,15 @@ export async function readSettings({
   ];
   const unread = `${plainText(`${reader.user} cannot read the server's ${listed(missing, 'and')}`)}: ${loginRemedy('is a superuser')}`;
   return ok({
-    values: { ...Object.fromEntries([...values, ...hidden]), ...(customValues.ok && customValues.value) },
+    values: { ...Object.fromEntries([...values, ...hidden].map(withoutLoginLibrary)), ...(customValues.ok && customValues.value) },
     unread: missing.length === 0 ? [] : [unread],
   });
+}
+
+/** Postgres.app asks its user about each new program that logs in without a password. Development's server does that for a test too, and the copy's cannot. */
+function withoutLoginLibrary([name, value]: Setting): Setting {
+  const kept = value.split(',').filter((library) => !/\bauth_permission_dialog\b/.test(library));
+  return [name, name === 'shared_preload_libraries' ? kept.join(',').trim() : value];
 }
 
 /** Returns the settings in the server's files and command line, by their names in lower case. Null if its main file cannot be read. */

@@ -21,8 +21,8 @@ const refusedExtensions = ['dblink', 'pg_cron', 'timescaledb'];
 /** Smaller ids are those of the objects that initdb has created. */
 const firstUserOid = 16_384;
 
-const initialDatabases = ['postgres', 'template0', 'template1'];
-const idColumns = ['oid', 'datdba', 'datacl', 'dattablespace', 'datfrozenxid', 'datminmxid', 'datlastsysoid'];
+const templates = ['template0', 'template1'];
+const idColumns = ['oid', 'datdba', 'dattablespace', 'datfrozenxid', 'datminmxid', 'datlastsysoid'];
 
 const serverSchema = z.object({
   /** The superuser that initdb has created. */
@@ -38,8 +38,20 @@ const serverSchema = z.object({
     datlocale: z.string().nullish(),
   }),
   databases: z.array(z.object({ name: z.string(), owner: z.string(), bytes: z.number() })),
-  /** The other databases that initdb does not create. `columns` has those of pg_database that hold no id. */
-  others: z.array(z.object({ name: z.string(), owner: z.string(), columns: z.record(z.string(), z.unknown()) })),
+  /** The other databases, as placeholders.ts needs them. */
+  others: z.array(
+    z.object({
+      name: z.string(),
+      owner: z.string(),
+      /** Those of pg_database that hold no id. */
+      columns: z.record(z.string(), z.unknown()),
+      comment: z.string().nullable(),
+      /** A null role stands for all. */
+      settings: z.array(z.object({ role: z.string().nullable(), config: z.array(z.string()) })),
+      /** The roles that own, or have rights on, the database itself or an object `inside` it. */
+      roles: z.array(z.object({ role: z.string(), inside: z.boolean(), type: z.string() })),
+    }),
+  ),
 });
 
 const databaseSchema = z.object({
@@ -64,8 +76,12 @@ export async function inspectServer(
         'bytes', case when has_database_privilege(oid, 'connect') then pg_database_size(oid) else 0 end)), '[]')
       from pg_database where datallowconn and datname = any (${textArray(names)})),
     'others', (select coalesce(json_agg(json_build_object('name', datname, 'owner', pg_get_userbyid(datdba),
-        'columns', to_jsonb(d) - ${textArray(idColumns)})), '[]')
-      from pg_database d where datallowconn and datname <> all (${textArray([...names, ...initialDatabases])})))`;
+        'columns', to_jsonb(d) - ${textArray(idColumns)}, 'comment', shobj_description(oid, 'pg_database'),
+        'settings', (select coalesce(json_agg(json_build_object('role', pg_get_userbyid(nullif(setrole, 0)), 'config', setconfig)), '[]')
+          from pg_db_role_setting where setdatabase = d.oid),
+        'roles', (select coalesce(jsonb_agg(distinct jsonb_build_object('role', pg_get_userbyid(refobjid), 'inside', dbid <> 0, 'type', deptype)), '[]')
+          from pg_shdepend where refclassid = 'pg_authid'::regclass and (dbid = d.oid or (classid = 'pg_database'::regclass and objid = d.oid))))), '[]')
+      from pg_database d where datname <> all (${textArray(templates)}) and not (datallowconn and datname = any (${textArray(names)}))))`;
   const facts = await query(reader, reader.database, sql, serverSchema);
   return facts.ok && facts.value.isStandby ? err('it is a standby, and a copy would not follow its primary') : facts;
 }

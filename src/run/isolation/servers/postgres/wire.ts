@@ -21,13 +21,11 @@ export interface ServerError {
   readonly message: string;
 }
 
-/** What a query does to whole databases. */
+/** What a statement needs of the list of databases. */
 export interface DatabaseUse {
-  /** It alters them, grants rights on them, or takes them as a template. */
-  readonly used: readonly string[];
-  /** Also the new name of a renamed one. */
-  readonly created: string | null;
-  readonly dropped: string | null;
+  /** The database that it copies, which must have its data by then. */
+  readonly template: string | null;
+  readonly mayRename: boolean;
 }
 
 export function int32(value: number): Buffer {
@@ -57,33 +55,16 @@ export function parseStartup(body: Buffer): Startup {
   return { user: text('user'), database: text('database') || text('user'), bytes };
 }
 
-const gap = String.raw`(?:\s|--[^\n]*\n|/\*(?:(?!\*/)[^])*\*/)`;
 const identifier = String.raw`"(?:[^"]|"")+"|'[^']+'|[\w$\u0080-\uffff]+`;
-/** CREATE and DROP DATABASE must stand alone, whereas the others may follow any statement. */
-const createOrDrop = new RegExp(
-  `^${gap}*(create|drop)${gap}+database${gap}*(?:if${gap}+exists${gap}*)?(${identifier})(?:[^]*?\\btemplate\\b\\s*=?\\s*(${identifier}))?`,
-  'i',
-);
-const alterOrGrant = new RegExp(
-  String.raw`\b(?:alter|on|in)\s+database\b\s*((?:(?:${identifier})\s*,\s*)*(?:${identifier}))(?:\s*rename\s+to\b\s*(${identifier}))?`,
-  'gi',
-);
+const tokens = new RegExp(String.raw`--[^\n]*|/\*[^]*?(?:\*/|$)|(${identifier})`, 'g');
 
-/** Returns null unless the query may read or change the list of databases. */
+/** Returns null unless the SQL may read or change the list of databases. CREATE DATABASE stands alone, and never in a function. */
 export function databaseUse(sql: string): DatabaseUse | null {
   if (!/\b(?:pg_)?database\b/i.test(sql)) return null;
-  const [, verb, name, template] = createOrDrop.exec(sql) ?? [];
-  if (name !== undefined)
-    return verb?.toLowerCase() === 'drop'
-      ? { used: [], created: null, dropped: unquoted(name) }
-      : { used: template === undefined ? [] : [unquoted(template)], created: unquoted(name), dropped: null };
-  const clauses = [...sql.matchAll(alterOrGrant)];
-  const [newName] = clauses.flatMap(([, , renamed]) => renamed ?? []);
-  return {
-    used: clauses.flatMap(([, names = '']) => names.match(new RegExp(identifier, 'g')) ?? []).map(unquoted),
-    created: newName === undefined ? null : unquoted(newName),
-    dropped: null,
-  };
+  const [verb = '', noun = '', , ...options] = [...sql.matchAll(tokens)].flatMap(([, word]) => word ?? []);
+  const at = /^create database$/i.test(`${verb} ${noun}`) ? options.findIndex((word) => /^template$/i.test(word)) : -1;
+  const template = at < 0 ? undefined : options[at + 1];
+  return { template: template === undefined ? null : unquoted(template), mayRename: /\brename\b/i.test(sql) };
 }
 
 function unquoted(name: string): string {

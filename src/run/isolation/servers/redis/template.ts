@@ -1,7 +1,7 @@
 /** Describes an empty Redis or Valkey like that of development: with its program, its users and a few of its settings. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { listed } from '../../../../base/english.ts';
 import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
@@ -16,7 +16,7 @@ interface Facts {
   readonly login: RedisLogin | null;
   readonly info: string;
   readonly isValkey: boolean;
-  readonly modules: readonly string[];
+  readonly modules: readonly Module[];
   /** The lines of the configuration for the `keptSettings`. Null if the login may not read them. */
   readonly settings: readonly string[] | null;
   /** The same for the users. Empty if the server has none, as before Redis 6. */
@@ -24,6 +24,14 @@ interface Facts {
   readonly hasLimitedKeys: boolean;
 }
 
+interface Module {
+  readonly name: string;
+  /** It is the name if the server is too old to tell. */
+  readonly path: string;
+}
+
+/** Redis 8 and Valkey's bundle load these by default. They keep their data in the server, and connect to nothing. */
+const shippedModules = ['bf', 'search', 'ReJSON', 'json', 'timeseries', 'vectorset'];
 /** Applications depend on these. Others, such as `replicaof` and `dir`, would reach out of the private server. */
 const keptSettings = [
   'databases',
@@ -57,16 +65,19 @@ export async function dump(development: Development, logins: Logins): Promise<Re
   const isVisible = isAtAddress && /(?:redis|valkey)-server/.test(commandOf(pid));
   const place = await placeOf(development, isVisible ? pid : development.pid, names);
   if (place === null) return err(`there is no ${names[0]} beside its program or on the PATH: install one`);
-  // An image brings its modules. On this machine, a module may have files or connections of development.
-  if (facts.modules.length > 0 && place.type === 'installation')
-    return err(`it has loaded the module ${plainText(facts.modules[0] ?? '')}, which a private server lacks`);
+  // An image brings its modules. On this machine, another module may have files or connections of development.
+  const foreign = facts.modules.find(({ name, path }) => !shippedModules.includes(name) || !existsSync(path));
+  if (foreign !== undefined && place.type === 'installation')
+    return err(
+      `it has loaded the module ${plainText(foreign.path)}, which a private server lacks: let tests use a server without it`,
+    );
 
   const settings = all.value.find((one) => one.settings !== null)?.settings ?? null;
   const admin = facts.users === null ? { user: 'clusterctl', password: randomBytes(24).toString('hex') } : null;
   const accepted = [...all.value.map(({ login }) => login), ...(admin === null ? [] : [admin])];
   const lines = [
     ...(settings ?? []),
-    ...facts.modules.map((path) => `loadmodule ${quoted(path)}`),
+    ...facts.modules.map(({ path }) => `loadmodule ${quoted(path)}`),
     ...(facts.users?.length ? facts.users : loginLines(accepted)),
   ];
   const program = names.map((name) => (place.type === 'image' ? name : `"\${PATH%%:*}/${name}"`));
@@ -120,11 +131,12 @@ export async function factsOf(
   development: Development,
   login: RedisLogin | null,
 ): Promise<Result<Facts, string> | null> {
-  const [first, hello, info, modules, users, key, ...settings] = await askRedis(targetOf(development), [
+  const [first, hello, info, modules, folder, users, key, ...settings] = await askRedis(targetOf(development), [
     login === null ? ['PING'] : authCommand(login),
     ['HELLO', '2'],
     ['INFO', 'server'],
     ['MODULE', 'LIST'],
+    ['CONFIG', 'GET', 'dir'],
     ['ACL', 'LIST'],
     ['GET', `clusterctl-${randomUUID()}`],
     ...keptSettings.map((name) => ['CONFIG', 'GET', name]),
@@ -137,7 +149,7 @@ export async function factsOf(
     login,
     info: info?.text ?? '',
     isValkey: hello?.items[1]?.text === 'valkey',
-    modules: loadedModules(modules),
+    modules: loadedModules(modules, folder?.items[1]?.text ?? '/'),
     settings: settings.some((response) => response.type === '-')
       ? null
       : settings.flatMap(({ items: [name, value] }) => (name && value ? `${name.text} ${quoted(value.text)}` : [])),
@@ -168,13 +180,14 @@ async function placeOf({ address }: Development, pid: number | null, names: read
   return programs === undefined ? null : { type: 'installation', programs, owner: await ownerOf(pid) };
 }
 
-/** Returns the paths of the modules that are not built in, or their names if the server is too old to tell. */
-function loadedModules(response: RespValue | undefined): readonly string[] {
+/** Returns the modules that are not built in. `folder` is the server's working folder. */
+function loadedModules(response: RespValue | undefined, folder: string): readonly Module[] {
   return (response?.items ?? []).flatMap(({ items }) => {
     const words = items.map(({ text }) => text);
     const [name = '', path = name] = [words[1], words[words.indexOf('path') + 1 || words.length]];
     // Redis gives a built-in module an empty path, and Valkey its name.
-    return words.includes('path') && !/[/.]/.test(path) ? [] : path;
+    if (words.includes('path') && !/[/.]/.test(path)) return [];
+    return { name, path: path.includes('/') ? resolve(folder, path) : path };
   });
 }
 
