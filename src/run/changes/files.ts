@@ -192,7 +192,7 @@ export class SourceFiles implements RunFiles {
     // Processes would get the endpoints of a cluster that nobody has started, as after git has deleted the settings.
     if (unstarted !== undefined)
       return err(
-        `the files now have other members for ${unstarted.spec.entry} than those that run: restore the files, or run clusterctl reload`,
+        `the configured members of ${unstarted.spec.entry} differ from the running ones: restore the files, or run clusterctl reload`,
       );
     reportAll(this.#tellOfFiles(renewal.value, rereading), this.#reader.report);
     const { restart } = planReload(

@@ -1,6 +1,7 @@
 /**
- * Lets a founder start although its peers reject its connections, so that it cannot ask them whether it has run before.
- * A bundled member gives that answer unasked: its stream requests to a member that has never run carry a header.
+ * A member without data asks its peers whether it has run before, and founds the cluster only if it has not. If the
+ * peers reject its connections, it reads the answer from their requests instead: a bundled member adds
+ * `invitationHeader` to its stream requests to a member that has never run.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { BootstrapIdentity } from '../cluster/bootstrap.ts';

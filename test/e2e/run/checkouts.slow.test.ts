@@ -53,7 +53,7 @@ it.concurrent('a process keeps the endpoints of the running members if git has d
   await succeed('shop', `${start} && rm -r .clusterctl clusterctl.yaml`);
   test
     .expect(await attempt('shop', 'clusterctl restart web'))
-    .toMatch(/keeping the old settings: the files now have other members for etcd.*exit 1$/s);
+    .toMatch(/keeping the old settings: the configured members of etcd differ.*exit 1$/s);
   test.expect(await succeed('.', 'uniq -c seen')).toMatch(/^ *2 http[^\n]+$/);
   test.expect(await attempt('shop', 'clusterctl reload')).toMatch(/^clusterctl: etcd1 is not restarted.*exit 1$/s);
 });

@@ -137,7 +137,7 @@ export class RaceCheck {
     return broken === null
       ? success
       : err(
-          `expect stays unmet after two executions in a row (${broken.detail}): if they must not have one id, add "race same" to explore.except`,
+          `expect failed after two executions without an overlap, and a further execution did not pass either (${broken.detail}): if ids never repeat in your application, add "race same" to explore.except`,
         );
   }
 
