@@ -33,6 +33,8 @@ export interface Participant {
   readonly isPrivate?: true;
   /** It is a service that no file declares. */
   readonly isImplicit?: true;
+  /** It is a service on this machine that is no store and has no `shareData`, such as a mail catcher. */
+  readonly isTool?: true;
 }
 
 export interface Address {

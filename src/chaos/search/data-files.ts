@@ -1,6 +1,6 @@
 /** Finds the data that a run has written outside its state folder, and that all trials would therefore share. */
 import { fstatSync, lstatSync, realpathSync } from 'node:fs';
-import { basename, dirname, relative, sep } from 'node:path';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { isWithin } from '../../base/paths.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { recordsFolder } from '../../run/isolation/files/data-records.ts';
@@ -21,6 +21,8 @@ export interface DataScan {
   readonly copied?: readonly string[];
   /** The start of the run, as Unix time. */
   readonly sinceMs: number;
+  /** The start of its first step, as Unix time. */
+  readonly stepsMs?: number;
   readonly openFiles: readonly OpenFile[];
 }
 
@@ -39,12 +41,34 @@ export function dataFilesOf(scan: DataScan): readonly DataFile[] {
   const ownOutputs = [1, 2].map((descriptor) => tryOr(() => fstatSync(descriptor).ino, -1));
   const isCopied = (path: string) => scan.copied?.some((original) => isWithin(original, databaseOf(path) ?? path));
   const changed = [...changedFiles(roots, scan.sinceMs)].flatMap((path) => (isCopied(path) ? [] : { path }));
-  return [...scan.openFiles, ...changed].filter(({ path }) => {
+  const written = [...scan.openFiles, ...changed];
+  const built = builtAssets(written, roots, scan.stepsMs ?? 0);
+  return written.filter((file) => {
+    const { path } = file;
+    if (built.has(file)) return false;
     if (excluded.some((other) => isWithin(other, path))) return false;
     if (ownOutputs.includes(tryOr(() => lstatSync(path).ino, 0))) return false;
     // The folders above a project say nothing about its files.
     return isData(relative(roots.find((root) => isWithin(root, path)) ?? sep, path));
   });
+}
+
+/**
+ * Returns the files of the project's folders into which the start has built a web page's assets, as `collectstatic` does, whatever those are
+ * called. Such a folder has got scripts or style sheets, and no database, and nothing has written to it since the first step.
+ */
+function builtAssets(files: readonly DataFile[], roots: readonly string[], stepsMs: number): ReadonlySet<DataFile> {
+  const folderOf = ({ path }: DataFile): string => {
+    const root = roots.findLast((own) => isWithin(own, path));
+    const [top = '', ...rest] = relative(root ?? path, path).split(sep);
+    return root === undefined || rest.length === 0 ? '' : join(root, top);
+  };
+  const isOfStart = ({ path, process }: DataFile): boolean =>
+    process === undefined && !databaseName.test(path) && tryOr(() => lstatSync(path).ctimeMs < stepsMs, false);
+  const folders = [...Map.groupBy(files, folderOf)].filter(
+    ([folder, own]) => folder !== '' && own.some(({ path }) => /\.(?:css|m?js)$/.test(path)) && own.every(isOfStart),
+  );
+  return new Set(folders.flatMap(([, own]) => own));
 }
 
 function isData(path: string): boolean {

@@ -184,6 +184,7 @@ export function sharedFiles(
     excluded: [dirname(result.file), ...scenario.explore.notData.map((path) => resolve(cwd, path))],
     copied: topology.copiedPaths ?? [],
     sinceMs: Date.parse(result.startedAt),
+    stepsMs: Date.parse(result.startedAt) + (result.steps[0]?.startMs ?? result.startMs) - result.startMs,
     openFiles: topology.openFiles ?? [],
   });
   return [...declared, ...written];

@@ -83,15 +83,16 @@ function uncutClusters(topology: ReportedTopology, explore: ExplorePlan): readon
   });
 }
 
-/** Returns the servers outside the run whose data all trials would share. */
+/** Returns the servers outside the run whose data all trials would share. A store counts even if no call to it has been seen. */
 export function sharedServers(
-  { participants, undeclared = [] }: ReportedTopology,
+  { participants, calls, undeclared = [] }: ReportedTopology,
   { notData }: ExplorePlan,
 ): readonly string[] {
   return [
-    ...participants.flatMap(({ name, isService, isPrivate }) =>
-      isService && !isPrivate && !notData.includes(name) ? name : [],
-    ),
+    ...participants.flatMap(({ name, isService, isPrivate, isTool }) => {
+      const isIdle = isTool && !calls.some(({ server }) => server === name);
+      return isService && !isPrivate && !isIdle && !notData.includes(name) ? name : [];
+    }),
     ...undeclared.flatMap(({ address }) => (isLocal(address) && !includesAddress(notData, address) ? address : [])),
   ];
 }

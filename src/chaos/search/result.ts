@@ -202,10 +202,10 @@ export function runCommand(findings: readonly Pick<Finding, 'file'>[], { flags }
   return `clusterctl chaos run ${[...findings.map(({ file }) => file), ...flags].map(shellWord).join(' ')}`;
 }
 
-export function rateText({ failures, runs, repeated, inconclusiveRuns, confirmedBy }: Finding): string {
+export function rateText({ outcome, failures, runs, repeated, inconclusiveRuns, confirmedBy }: Finding): string {
   const rate = `${failures} of ${runs}${inconclusiveRuns === undefined ? '' : ` (and ${inconclusiveRuns} inconclusive)`}`;
   if (confirmedBy !== undefined) return `${rate}, like ${basename(confirmedBy)}`;
-  return `${rate}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
+  return `${rate}${repeated ? '' : runs > 1 ? ', did not repeat' : outcome === 'failed' ? '' : ', not confirmed'}`;
 }
 
 /** Says how much was tried, as in "40 of 122 trials tried, including 5 of the 5 that a pass requires". */

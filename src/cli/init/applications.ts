@@ -12,29 +12,9 @@ import { shellWord } from '../../base/shell-word.ts';
 import { portStep } from '../../supervisor/plan.ts';
 import { namesIn, readIfThere } from '../../supervisor/small-files.ts';
 import { fromComposer } from './composer-script.ts';
+import { auxiliaryFolder, type Found, frameworksIn, laravel, leftOutNote } from './frameworks.ts';
 import { fromScripts } from './package-scripts.ts';
 import { EntryNames, type Stack, type StackProcess } from './stack.ts';
-
-type FoundProcess = StackProcess & { readonly defaultPort?: number };
-
-/** What runs an application, and on which port by default, keyed by the file that shows its kind. */
-const frameworks: Readonly<Record<string, FoundProcess>> = {
-  'manage.py': {
-    name: 'django',
-    command: 'python3 -u manage.py runserver $PORT',
-    settings: { ready: 'port' },
-    defaultPort: 8000,
-  },
-  'bin/rails': { name: 'rails', command: 'bin/rails server -p $PORT', settings: { ready: 'port' }, defaultPort: 3000 },
-  artisan: {
-    name: 'laravel',
-    command: 'php artisan serve --port=$PORT',
-    settings: { ready: 'port' },
-    defaultPort: 8000,
-  },
-  'main.go': { name: 'app', command: 'go run .', settings: { watch: ['**/*.go'] } },
-  'src/main.rs': { name: 'app', command: 'cargo run', settings: { watch: ['src'] } },
-};
 
 /** These show an application, but not its command. */
 const otherManifests = [
@@ -58,7 +38,8 @@ const backEndManifests = [
   'app/main.py',
 ];
 const backEndFolder = /(?:^|[-_])(?:back-?end|server|api)$/i;
-const auxiliaryFolder = /^(?:node_modules|vendor|dist|build|docs?|examples?|tests?|e2e|src-tauri)$/;
+/** The programs there are clients, which may change the application's data. */
+const testFolder = /^(?:tests?|e2e)$/;
 const workspaceRunner = /\b(?:turbo|nx|lerna|workspaces)\b|\bpnpm\b.* (?:-r|--recursive|--parallel)\b/;
 
 const lockFiles = { 'pnpm-lock.yaml': 'pnpm', 'yarn.lock': 'yarn', 'bun.lock': 'bun', 'bun.lockb': 'bun' };
@@ -79,7 +60,7 @@ export interface Package {
 /** The processes of one folder, each with the file that it comes from. */
 interface Application {
   readonly folder: string;
-  readonly found: readonly (readonly [file: string, process: FoundProcess])[];
+  readonly found: readonly Found[];
   readonly notes: readonly string[];
   /** The commands of the scripts that it runs. */
   readonly script: string;
@@ -97,7 +78,7 @@ export function findApplications(): Result<Stack, readonly Problem[]> {
   );
   const applications = [top.value];
   const hasTop = top.value.found.length > 0;
-  for (const folder of subfolders.filter((name) => !hasTop || !isCovered(name, top.value))) {
+  for (const folder of subfolders.filter((name) => !isCovered(name, top.value))) {
     const read = applicationIn(folder);
     if (!read.ok && !hasTop) return read;
     const application = read.ok ? read.value : { folder, found: [], notes: [], script: '' };
@@ -108,7 +89,9 @@ export function findApplications(): Result<Stack, readonly Problem[]> {
 }
 
 /** Whether a subfolder needs no entry, because the scripts at the top run it, or it is not a part of the application. */
-function isCovered(folder: string, { script }: Application): boolean {
+function isCovered(folder: string, { found, script }: Application): boolean {
+  if (testFolder.test(folder) || (folder === 'cmd' && existsSync('go.mod'))) return true;
+  if (found.length === 0) return false;
   if (auxiliaryFolder.test(folder)) return true;
   return workspaceRunner.test(script) && existsSync(join(folder, 'package.json'));
 }
@@ -128,8 +111,7 @@ function leftOut({ folder, found, notes }: Application): Application {
   const { cwd, command } =
     file === 'main.go' ? goProgramIn(folder) : { cwd: folder, command: found[0]?.[1].command ?? 'COMMAND' };
   const line = cwd === '.' ? command : `cd ${shellWord(cwd)} && ${command}`;
-  const note = `${join(folder, file)}: left out; unless another entry starts it, add \`${basename(folder)}: ${line}\` to the Procfile`;
-  return { folder, found: [], notes: [note], script: '' };
+  return { folder, found: [], notes: [leftOutNote(join(folder, file), basename(folder), line)], script: '' };
 }
 
 function applicationIn(folder: string): Result<Application, readonly Problem[]> {
@@ -138,16 +120,13 @@ function applicationIn(folder: string): Result<Application, readonly Problem[]> 
   const { scripts, manager } = read.value;
   const scripted = fromScripts(scripts, manager);
   const composer = fromComposer(readIfThere(join(folder, 'composer.json')), scripts, manager);
+  const ofFrameworks = frameworksIn(folder);
   const notes = [
+    ...ofFrameworks.notes,
     ...scripted.notes.map((note) => `${join(folder, 'package.json')}: ${note}`),
     ...composer.notes.map((note) => `${join(folder, 'composer.json')}: ${note}`),
   ];
-  const found = [
-    ...Object.entries(frameworks)
-      .filter(([file]) => existsSync(join(folder, file)))
-      .map(([file, process]) => [file, inVirtualEnv(process, folder)] as const),
-    ...scripted.processes.map((process) => ['package.json', process] as const),
-  ];
+  const found = [...ofFrameworks.found, ...scripted.processes.map((process) => ['package.json', process] as const)];
   if (composer.processes.length > 0) {
     for (const [file, { command }] of found)
       if (!composer.text.includes(file === 'artisan' ? 'artisan serve' : command))
@@ -155,7 +134,7 @@ function applicationIn(folder: string): Result<Application, readonly Problem[]> 
           `${join(folder, file)}: left out; unless Composer's dev script runs \`${command}\`, add it to the Procfile`,
         );
     const withPort = (process: StackProcess) =>
-      process.command === 'php artisan serve' ? { ...process, ...frameworks['artisan'], name: process.name } : process;
+      process.command === 'php artisan serve' ? { ...process, ...laravel, name: process.name } : process;
     return ok({
       folder,
       found: composer.processes.map((process) => ['composer.json', withPort(process)]),
@@ -240,12 +219,4 @@ export function readPackage(folder: string): Result<Package, readonly Problem[]>
     manager: /^(?:npm|pnpm|yarn|bun)(?=@)/.exec(packageManager)?.[0] ?? locked?.[1] ?? 'npm',
     hasDependencies: [dependencies, devDependencies].some((packages) => Object.keys(packages ?? {}).length > 0),
   });
-}
-
-/** Uses the Python of a `.venv` in the application's folder, or in the project's. */
-function inVirtualEnv(process: FoundProcess, folder: string): FoundProcess {
-  const python = [folder, '.'].map((parent) => join(parent, '.venv/bin/python')).find(existsSync);
-  return python === undefined
-    ? process
-    : { ...process, command: process.command.replace(/^python3/, relative(folder, python)) };
 }

@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { maybe, readForeignFile, text } from '../../base/files/foreign-file.ts';
+import { interpolated } from '../../run/isolation/files/frameworks/compose.ts';
 import { isLocalhost, parseConnectionString, schemeOf } from '../../supervisor/services/connection-string.ts';
 import {
   type Protocol,
@@ -174,11 +175,7 @@ function lastNameIn(path: string): string {
 function hostPort(mapping: z.output<typeof portSchema>, env: Variables): number | null {
   const short =
     typeof mapping === 'string' ? mapping : `${mapping.published}:${mapping.target}/${mapping.protocol ?? 'tcp'}`;
-  // Compose has defaults, as in ${DB_PORT:-5432}.
-  const expanded = short.replace(
-    /\$\{?(\w+)(?::?-([^}]*))?\}?/g,
-    (_, name: string, fallback = '') => env[name] || fallback,
-  );
+  const expanded = interpolated(short, env);
   const [, port] = /^(?:(?:127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):)?([1-9]\d{0,4}):\d+(?:\/tcp)?$/.exec(expanded) ?? [];
   return port === undefined ? null : Number(port);
 }

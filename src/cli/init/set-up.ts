@@ -7,6 +7,8 @@ import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { ok, type Result } from '../../base/result.ts';
+import { composeFileIn } from '../../run/isolation/files/frameworks/project-roots.ts';
+import { springFile, springProperty } from '../../run/isolation/files/frameworks/spring.ts';
 import { djangoFile, djangoServers } from '../../run/isolation/files/frameworks/django.ts';
 import { railsFile } from '../../run/isolation/files/frameworks/rails.ts';
 import { railsServers } from '../../run/isolation/files/frameworks/rails-config.ts';
@@ -80,9 +82,7 @@ function withServices(stack: Stack): Stack {
   const shared = sharedEnvFiles(stack);
   // The application may load further files itself.
   const envFile = dotenvFiles.filter((file) => existsSync(file) && !shared.includes(file));
-  const compose = namesIn('.')
-    .sort()
-    .find((name) => /^(?:docker-)?compose\.ya?ml$/.test(name));
+  const compose = composeFileIn('.');
   const { names, notes } =
     compose === undefined
       ? { names: new Map<number, string>(), notes: [] }
@@ -132,6 +132,7 @@ function configuredServers({ processes }: Stack, env: EnvironmentVariables): Con
   if (processes.some(({ command }) => /\bsidekiq\b/.test(command)) && !env['REDIS_PORT'] && !env['REDIS_HOST'])
     found.push({ urls: ['redis://localhost'], notes: [] });
   for (const folder of folders) {
+    found.push({ urls: [springProperty(readIfThere(join(folder, springFile)), 'spring.datasource.url', env)], notes: [] });
     const settings = djangoFile(readIfThere(join(folder, 'manage.py')));
     if (settings === null) continue;
     const file = join(folder, settings);

@@ -55,6 +55,8 @@ export function isSameAddress(a: Address, b: Address): boolean {
 }
 
 function parseUrl(text: string, scheme: string, afterScheme: number): Result<ConnectionString, string> {
+  // Applications build their URL from such a prefix, as in `DB_PREFIX=postgresql+asyncpg://`.
+  if (afterScheme === text.length) return err('it is only the scheme of a URL: add a host, or name another variable');
   if (scheme.endsWith('+srv')) return err('+srv URLs are not supported: list the hosts in the URL');
   // Passwords often have an unescaped `/` or `#`, and parameters an `@`.
   const [beforeParameters = ''] = text.split(/[?;]\w+=/);

@@ -3,7 +3,8 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { ServiceFacts } from '../observe/model.ts';
 import type { Address, Participant } from '../participant.ts';
-import { type ConnectionString, isSameAddress, parseConnectionString } from './connection-string.ts';
+import { type ConnectionString, isLocalhost, isSameAddress, parseConnectionString } from './connection-string.ts';
+import { isStore, protocolAtPort, protocolsOfVariable } from './protocols.ts';
 
 /** What a test needs to know to copy a service, or to use it as it is. `user` and `password` may be references such as `$DB_USER`. */
 export interface ServiceData {
@@ -69,7 +70,9 @@ export function resolveService(
   return ok({ ...data, name, env, addresses, sockets: [...sockets], fileValues });
 }
 
-export function serviceParticipant({ name, addresses, isPrivate, isImplicit }: Service): Participant {
+export function serviceParticipant({ name, env, addresses, shareData, isPrivate, isImplicit }: Service): Participant {
+  const protocols = [...env.flatMap(protocolsOfVariable), ...addresses.map(({ port }) => protocolAtPort(port))];
+  const isTool = shareData !== true && !isImplicit && !protocols.some(isStore) && addresses.every(({ host }) => isLocalhost(host));
   return {
     name,
     entry: name,
@@ -77,6 +80,7 @@ export function serviceParticipant({ name, addresses, isPrivate, isImplicit }: S
     isService: true,
     ...(isPrivate && { isPrivate }),
     ...(isImplicit && { isImplicit }),
+    ...(isTool && !isPrivate && { isTool }),
   };
 }
 

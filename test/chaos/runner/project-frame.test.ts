@@ -55,3 +55,21 @@ describe('a trace of Python 3.13 or later', () => {
     expect(projectFrameOf([...traceOf([own]), ...last], '/shop')).toBeUndefined();
   });
 });
+
+it('reads a trace that a console has indented and wrapped', () => {
+  const log = `      INFO   plugins are loaded
+     ERROR   Traceback (most recent call last):    
+               File                                
+             "/shop/a-long-name/of-a-folder/models.
+             py", line 10, in life                 
+                 raise RuntimeError("the password")
+             from error                            
+             shop.LoginError: the password is wrong
+             for this user
+     ERROR   Application startup failed. Exiting.`;
+  const trace = untilLastTrace(log.split('\n'));
+  expect([crashErrorOf(trace), projectFrameOf(trace, '/shop')]).toEqual([
+    'shop.LoginError: the password is wrong for this user',
+    '  File "/shop/a-long-name/of-a-folder/models.py", line 10, in life',
+  ]);
+});

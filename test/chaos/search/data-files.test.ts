@@ -58,3 +58,14 @@ it('counts an unchanged file only if it is open for writing', () => {
     { process: 'web', path: join(root, 'orders.json') },
   ]);
 });
+
+it('takes no folder for data into which only the start has built assets', () => {
+  const project = join(folder, 'assets');
+  for (const name of ['collected/admin/base.css', 'collected/LICENSE', 'mixed/a.js', 'mixed/a.db', 'seeds/a.json']) {
+    mkdirSync(dirname(join(project, name)), { recursive: true });
+    writeFileSync(join(project, name), '');
+  }
+  const names = (stepsMs: number) => dataNames(dataFilesOf({ ...scan, roots: [project], stepsMs }), project).toSorted();
+  expect(names(Date.now() + 1_000)).toEqual(['mixed/', 'seeds/a.json']);
+  expect(names(Date.now() - 60_000)).toContain('collected/');
+});

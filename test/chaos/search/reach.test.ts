@@ -44,3 +44,11 @@ it('learns a link from a later run, but not a fail-over to another member', () =
   const later = { ...known, calls: [call('web', 'etcd3'), call('mailer', 'redis')] };
   expect(withLaterRun(known, later).calls).toEqual([...shop.calls, call('mailer', 'redis')]);
 });
+
+it('lets trials share a mail catcher only once it is called, but a store at once', () => {
+  const service = (name: string, env: string, port: number) =>
+    serviceParticipant({ name, env: [env], addresses: [{ host: 'localhost', port }], sockets: [], fileValues: {} });
+  const participants = [service('mail', 'MAIL_PORT', 1025), service('mongo', 'MONGO_PORT', 27_018)];
+  const sharedWith = (calls: typeof known.calls) => sharedServers({ ...known, participants, calls }, explore);
+  expect([sharedWith([]), sharedWith([call('web', 'mail')])]).toEqual([['mongo'], ['mail', 'mongo']]);
+});

@@ -262,3 +262,50 @@ it('does not enable the release entry of a Procfile for Heroku, and says how to 
     expect.stringMatching(/^Procfile: release .*clusterctl start release, or .* run start release$/),
   );
 });
+
+describe('a project without a Procfile', () => {
+  const commandsOf = (files: Readonly<Record<string, string>>) =>
+    stackOf({ Procfile: null, ...files }).processes.map(({ name, command }) => `${name}: ${command}`);
+  const goMain = 'package main';
+
+  it.each([
+    [{ 'main.py': 'service = FastAPI()' }, 'python3 -m uvicorn main:service'],
+    [{ 'app/main.py': 'from app.api import router\napp = FastAPI()', 'uv.lock': '' }, 'uv run python -m uvicorn app.main:app'],
+    [{ 'app/main.py': 'import routes\napp: FastAPI = FastAPI()' }, 'python3 -m uvicorn main:app --app-dir app'],
+    [{ 'src/app/main.py': 'from .core import make\napp = make(1)' }, 'python3 -m uvicorn app.main:app --app-dir src'],
+    [{ 'src/web/main.py': 'from ..core import make\napp = make()' }, 'python3 -m uvicorn src.web.main:app'],
+    [{ 'tests/main.py': 'app = FastAPI()', 'a/b/__init__.py': '', 'a/b/app.py': 'app = FastAPI()' }, 'python3 -m uvicorn b.app:app --app-dir a'],
+  ])('runs FastAPI from %j', (files, command) => {
+    expect(commandsOf({ 'requirements.txt': 'fastapi', ...files })).toEqual([`api: ${command} --port $PORT`]);
+  });
+
+  it('runs Spring Boot at its port, and declares its database without the password', () => {
+    const stack = stackOf({
+      Procfile: null,
+      mvnw: '',
+      'pom.xml': '<artifactId>spring-boot-maven-plugin</artifactId>',
+      'src/main/resources/application.properties':
+        'server.port=9090\nspring.datasource.url=jdbc:mysql://${MYSQL_HOST:localhost}:3307/shop\nspring.datasource.password=secret',
+    });
+    expect(stack.processes.map(({ command }) => command)).toEqual(['SERVER_PORT=$PORT ./mvnw spring-boot:run']);
+    expect(stack.project).toMatchObject({ basePort: 9090, services: { db: 'localhost:3307' } });
+    expect(commandsOf({ 'build.gradle.kts': 'id("org.springframework.boot") version "4"' })).toEqual([
+      'spring: SERVER_PORT=$PORT gradle bootRun --no-daemon',
+    ]);
+  });
+
+  it("runs the server among Go's commands, names the others, and runs no client of tests", () => {
+    const others = { 'go.mod': 'module example.test/shop/v2', 'cmd/migrate/main.go': goMain, 'e2e/main.go': goMain };
+    expect(commandsOf({ ...others, 'cmd/shop/shop.go': goMain })).toEqual(['shop: go run ./cmd/shop']);
+    expect(commandsOf({ ...others, 'cmd/api/main.go': goMain })).toEqual(['api: go run ./cmd/api']);
+    expect(stackOf({ Procfile: null, ...others })).toMatchObject({
+      processes: [],
+      notCarriedOver: [expect.stringContaining('add `migrate: go run ./cmd/migrate`')],
+    });
+  });
+});
+
+it('takes the scheme of a URL for no address', () => {
+  const { services } = stackOf({ '.env': 'REDIS_PREFIX=redis://\nREDIS_PORT=6379' }).project;
+  expect(services).toEqual({ cache: { env: 'REDIS_PORT' } });
+});

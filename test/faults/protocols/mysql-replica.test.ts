@@ -1,7 +1,7 @@
 /** test/interop/stale-primary/mysql.test.ts compares the responses with those of real servers. */
 import { expect, it, vi } from 'vitest';
 import { ReplicaFilter } from '../../../src/faults/protocols/mysql/replica.ts';
-import { replicaSql } from '../../../src/faults/protocols/mysql/replica-sql.ts';
+import { hasReadOnlyWords, replicaSql } from '../../../src/faults/protocols/mysql/replica-sql.ts';
 import { mysql } from '../calls/conversations.ts';
 
 const ok = (sequence: number) => mysql(sequence, '\0\0\0\x02\0\0\0');
@@ -62,4 +62,14 @@ it.for([
   'set transaction_read_only = ?',
 ])('leaves %j alone', (sql) => {
   expect(replicaSql(sql)).toBe(sql);
+});
+
+it.for([
+  ['5.5.5-10.11.14-MariaDB-0+deb12u2', '(1 + 0)'],
+  ['12.1.2-MariaDB-ubu2404', "('ON')"],
+  ['12.0.0', '(1 + 0)'],
+])('a replica of version %s has read_only %s', ([version = '', value]) => {
+  expect(replicaSql('select @@read_only, @@tx_read_only', hasReadOnlyWords(version))).toBe(
+    `select  ${value} AS \`@@read_only\` ,  (0 + 0) AS \`@@tx_read_only\` `,
+  );
 });

@@ -15,7 +15,7 @@ it.each([
   ['postgresql+asyncpg://u:1/#@$&@db:1/app', 'db:1', 'postgresql+asyncpg://u:1/#@$&@r:9/app'],
   ['jdbc:postgresql://db/app?user=a@b', 'db:5432', 'jdbc:postgresql://r:9/app?user=a@b'],
   ['rediss://:p@localhost/0', 'localhost:6379', 'rediss://:p@r:9/0'],
-  ['redis://', 'localhost:6379', 'redis://r:9'],
+  ['redis:///1', 'localhost:6379', 'redis://r:9/1'],
   ['mongodb://a,b:2/app', 'a:27017 b:2', 'mongodb://r:9,r:9/app'],
   ['sqlserver://db;password=a@b', 'db:1433', 'sqlserver://r:9;password=a@b'],
   ['u:p@tcp(db:1)/app?tls=true', 'db:1', 'u:p@tcp(r:9)/app?tls=true'],
@@ -44,6 +44,7 @@ it.each([
 it.each([
   ['secret', 'expected a URL'],
   ['sqlite:///secret.db', 'no host'],
+  ['postgresql+asyncpg://', 'only the scheme'],
   ['custom://u:secret@db', 'no port'],
   ['redis://:secret@db:70000', 'from 1 to 65535'],
   ['mongodb+srv://u:secret@db', '+srv URLs'],

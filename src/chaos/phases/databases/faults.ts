@@ -79,7 +79,13 @@ export function databaseFaultsOf(
       ...(actions.length === 0 ? [] : [faultOf('restart', own, isUsed), faultOf('silence', own, false)]),
     ];
   });
-  return Object.keys(verbs).flatMap((type) => faults.filter((fault) => fault.type === type));
+  // A short search must not spend its time on the cache, and a pass does not require silence.
+  const isCache = ({ server }: DatabaseFault): boolean =>
+    toDatabases.some((call) => call.server === server && call.protocol === 'redis');
+  const rankOf = (fault: DatabaseFault): number => 2 * Number(fault.type === 'silence') + Number(isCache(fault));
+  return Object.keys(verbs)
+    .flatMap((type) => faults.filter((fault) => fault.type === type))
+    .toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Under the imitation, every way leads to the old primary, so a client that has another way to the new one would be blamed. */

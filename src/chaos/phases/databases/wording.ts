@@ -53,8 +53,7 @@ export function cellOf({ type }: DatabaseFault, entry: Entry<DatabaseFault>, dow
   const cell = { type, outcome, finding: finding?.file ?? null };
   if (entry.state === 'running' && outcome === 'not-tried') return { ...cell, text: 'running' };
   if (outcome === 'passed') return { ...cell, text: durationText(downMs) };
-  const doubt =
-    finding !== undefined && !finding.repeated && finding.confirmedBy === undefined ? ', not confirmed' : '';
+  const doubt = finding?.outcome === 'inconclusive' ? ', not confirmed' : '';
   if (outcome !== 'not-tried')
     return { ...cell, text: symptom === undefined ? 'no verdict' : whatFailed(symptom) + doubt };
   if (isUnchecked(entry)) return { ...cell, text: 'not checked for late damage' };

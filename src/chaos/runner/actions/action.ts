@@ -17,12 +17,15 @@ import type { StepContext } from '../context/step-context.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';
 import { timedAttempt } from '../context/timed-attempt.ts';
 import { checkAnswers, type ExpectContext } from '../expect/answers.ts';
+import { isStuckSince } from '../probes/stuck-pool.ts';
 import { pause, pollUntil } from '../waits.ts';
 import { mayBeStarting } from './first-failure.ts';
 import type { CallTracer, TracedRun } from './tracer.ts';
 
 const prepareTimeoutMs = 60_000;
 const retryMs = 100;
+/** A pool of ten connections has used one of them twice by then. */
+const stuckExecutionsMax = 20;
 const expectTimeoutMs = 60_000;
 
 /** What actions need from a scenario and its run. */
@@ -242,10 +245,24 @@ export class ScenarioAction {
       if (stalls.runningMs() - (downSinceMs ?? startMs) >= timeoutMs || signal.aborted) {
         const rate = intermittent === null ? '' : ` (${failureRateText(intermittent, 'execution')})`;
         const detail = `does not work again within ${durationText(timeoutMs)}${rate}: ${outcomeText(attempt)}`;
-        return this.failure('not-recovered', detail, fromMs, timeoutMs);
+        const failure = this.failure('not-recovered', detail, fromMs, timeoutMs);
+        return (await this.#staysReadOnly()) ? { ...failure, isCertain: true } : failure;
       }
       await pause(retryMs, signal, clock);
     }
+  }
+
+  /** Call this when the limit is over. Resolves to whether a kept connection refuses two more writes, which no busy machine explains. */
+  async #staysReadOnly(): Promise<boolean> {
+    const { run, clock, interrupted } = this.context;
+    const limitMs = clock.now();
+    for (let executions = 0; !interrupted.aborted && run.faults.faults().length === 0; executions++) {
+      const calls = (await run.relay?.freshCalls()) ?? [];
+      if (isStuckSince(calls, limitMs)) return true;
+      if (executions === stuckExecutionsMax || !calls.some(({ readOnly }) => readOnly?.stuck !== undefined)) break;
+      if ((await this.run()).hang !== null) break;
+    }
+    return false;
   }
 
   /** Repeats the checks of the scenario's `expect` until they hold, or the time is over. */

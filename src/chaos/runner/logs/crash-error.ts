@@ -6,6 +6,8 @@ const trailerLinesMax = 10;
 
 const goFrame = /^\t.*\.(?:go|s):\d+/;
 const pythonFrame = /^ {2}File ".*", line \d+/;
+const pythonHeader = 'Traceback (most recent call last):';
+const exceptionLine = /^(?:\w+\.)*(?:[A-Z]\w*(?::(?: |$)|(?<=Error|Exception|Interrupt|Exit)$)|\w+\.\w+: )/;
 /** Python prints this, and a blank line, above the trace of an exception that has a cause. */
 const pythonChain = /^(?:During handling of the above exception|The above exception was the direct cause)/;
 /** Python draws a margin beside the traces of an ExceptionGroup, and a rule between them. */
@@ -102,9 +104,34 @@ export function watcherReportingCrash(output: string): string | null {
 }
 
 /** Makes plain traces of those of an ExceptionGroup, so that the last task's exception counts. Keeps the indexes of the lines. */
-function withoutMargins(lines: readonly string[]): readonly string[] {
+function withoutMargins(output: readonly string[]): readonly string[] {
+  const lines = withoutWrapping(output);
   const first = lines.findIndex((line) => groupFrame.test(line));
   return first < 0 ? lines : lines.map((line, at) => (at < first ? line : line.replace(groupMargin, '')));
+}
+
+/**
+ * Makes plain traces of those that a console has indented and wrapped, as `fastapi dev` does. A wrapped line continues in the trace's first
+ * column, where otherwise only an exception begins. Keeps the indexes of the lines, and leaves the continuations empty.
+ */
+function withoutWrapping(output: readonly string[]): readonly string[] {
+  const lines = [...output];
+  /** The indentation of the current trace, and the index of its last whole line. */
+  let [margin, last] = ['', 0];
+  for (const [at, line] of output.entries()) {
+    const indentation = ' '.repeat(Math.max(0, line.indexOf(pythonHeader)));
+    const begins = indentation !== '' && output[at + 1]?.startsWith(`${indentation}  File`) === true;
+    if (begins) margin = indentation;
+    else if (!line.startsWith(margin) && line.trim() !== '') margin = '';
+    if (margin === '') continue;
+    const [text, before] = [line.slice(margin.length).trimEnd(), lines[last] ?? ''];
+    const isException = /^\s/.test(before) && exceptionLine.test(text);
+    const continues = !begins && /^\S/.test(text) && before !== '' && !isException;
+    lines[at] = continues ? '' : text;
+    if (continues) lines[last] = before + (/^ {2}File "[^"]*$/.test(before) ? '' : ' ') + text;
+    else last = at;
+  }
+  return lines;
 }
 
 /** `between` has the lines since the previous frame. Python quotes a whole statement, and a cause belongs to the trace. */

@@ -238,7 +238,8 @@ it('with an action, the three faults of each database run before any repetition,
 
 it.for<[string, Partial<Entry<DatabaseFault>>]>([
   ['not checked for late damage', { outcome: 'not-tried', wasSurvived: true }],
-  ['web crashes, not confirmed', { outcome: 'failed', finding: { runs: 1, failures: 1, repeated: false } as Finding }],
+  ['web crashes, not confirmed', { outcome: 'failed', finding: { outcome: 'inconclusive' } as Finding }],
+  ['web crashes', { outcome: 'failed', finding: { outcome: 'failed', repeated: false } as Finding }],
   ['web crashes', { outcome: 'failed', finding: { repeated: false, confirmedBy: 'a.yaml' } as Finding }],
 ])('the cell of a trial that the search could not finish says so: %s', ([text, entry]) => {
   const symptom = entry.outcome === 'failed' ? { says: 'web crashes when' } : undefined;
@@ -426,4 +427,12 @@ it.each([
 it('a MySQL gets a managed failover too', async () => {
   const { scripts } = await search(() => [], undefined, [writes('web', 'db', { protocol: 'mysql' })]);
   expect(faultsOf(scripts).join()).toContain('stale-primary');
+});
+
+it('tries the database before the cache, although the cache was called first', () => {
+  const calls = [writes('web', 'cache', { protocol: 'redis' }), writes('web', 'db')];
+  const faults = databaseFaultsOf(topologyOf(calls), scenarioOf('actions: { save: { http: /save } }'));
+  expect(faults.map(({ type, server }) => `${type} ${server}`).join(', ')).toBe(
+    'failover db, restart db, failover cache, restart cache, silence db, silence cache',
+  );
 });

@@ -220,7 +220,7 @@ describe('a search', () => {
   });
 
   it('keeps a failure that it had no time to confirm', async () => {
-    expect((await searched(() => crash, 1, true)).lines).toEqual([expect.stringMatching(/1 of 1, not confirmed$/)]);
+    expect((await searched(() => crash, 1, true)).lines).toEqual([expect.stringMatching(/: 1 of 1$/)]);
   });
 
   it('notes when a fault discards data on purpose', async () => {

@@ -1,4 +1,4 @@
-/** Reads the databases that the Rails and Django projects of a test configure. */
+/** Reads the databases that the Rails, Django and Spring projects of a test configure, and the logins in its Compose file. */
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
@@ -13,8 +13,9 @@ import {
 import { kinds } from '../../servers/kinds.ts';
 import { searchedEnvironments } from '../../servers/named-servers.ts';
 import { djangoDatabases, djangoFile } from './django.ts';
-import { projectRoots } from './project-roots.ts';
+import { composeFileIn, projectRoots } from './project-roots.ts';
 import { railsFile } from './rails.ts';
+import { springDatabases, springFile } from './spring.ts';
 
 type Read = (content: string, env: EnvironmentVariables) => readonly DatabaseSettings[];
 
@@ -39,8 +40,10 @@ export async function configuredDatabases(plan: RunPlan): Promise<readonly Confi
     const settings = djangoFile(readIfThere(join(root, 'manage.py')));
     return settings === null ? [] : readFile(join(root, settings), djangoDatabases);
   });
+  const ofSpring = roots.map((root) => join(root, springFile)).flatMap((path) => springDatabases(relative('.', path), readIfThere(path), env));
+  const compose = composeFileIn('.');
+  const ofCompose = compose === undefined ? [] : (await import('./compose.ts')).composeDatabases(compose, readIfThere(compose), env);
   const railsFiles = roots.map((root) => join(root, railsFile)).filter((path) => existsSync(path));
-  if (railsFiles.length === 0) return ofDjango;
-  const { railsDatabases } = await import('./rails-config.ts');
-  return [...railsFiles.flatMap((path) => readFile(path, railsDatabases)), ...ofDjango];
+  const readRails = railsFiles.length === 0 ? () => [] : (await import('./rails-config.ts')).railsDatabases;
+  return [...railsFiles.flatMap((path) => readFile(path, readRails)), ...ofDjango, ...ofSpring, ...ofCompose];
 }

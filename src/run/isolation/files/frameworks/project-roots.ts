@@ -8,3 +8,10 @@ export function projectRoots(workingFolders: readonly string[]): readonly string
     ...namesIn(folder).map((name) => join(folder, name)),
   ]);
 }
+
+/** Returns the name of the Compose file in a folder, if it has one. */
+export function composeFileIn(folder: string): string | undefined {
+  return namesIn(folder)
+    .sort()
+    .find((name) => /^(?:docker-)?compose\.ya?ml$/.test(name));
+}
