@@ -8,11 +8,15 @@ import type { ActionPlan } from '../../../../src/chaos/scenario/scenario.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 /** Repeats an action whose `settleWithin` is 500 ms. `works` gets the number of the execution, from 0. */
-async function repeated(clock: ManualClock, works: (count: number) => boolean) {
+async function repeated(clock: ManualClock, works: (count: number) => boolean, isReadOnly = false) {
   const stalls = new Stalls(clock);
   stalls.start();
   const { signal } = new AbortController();
-  const context: Partial<ActionContext> = { clock, stalls, interrupted: signal };
+  /** When the kept connection has refused its writes. */
+  const refusalsMs: number[] = [];
+  const freshCalls = async () => (isReadOnly ? [{ readOnly: { stuck: { twiceSinceMs: refusalsMs.at(-2) } } }] : []);
+  const run = { faults: { faults: () => [] }, relay: { freshCalls } } as unknown as ActionContext['run'];
+  const context: Partial<ActionContext> = { clock, stalls, interrupted: signal, run };
   const action = new ScenarioAction(
     { name: 'save', settleWithinMs: 500 } as ActionPlan,
     [],
@@ -23,6 +27,7 @@ async function repeated(clock: ManualClock, works: (count: number) => boolean) {
   const execution = { id: 1, outcome: 'failed', isFaulted: false, fromMs: 0, toMs: 0 } as const;
   let executions = 0;
   vi.spyOn(action, 'run').mockImplementation(async () => {
+    if (isReadOnly) await pause(1, signal, clock).then(() => refusalsMs.push(clock.now()));
     if (!works(executions++))
       return {
         execution,
@@ -49,4 +54,9 @@ it('needs one success of an action, and a steady stretch after a failure', async
   expect((await repeated(new ManualClock(), (count) => count % 3 > 0)).failure?.detail).toContain(
     'every third execution failed',
   );
+});
+
+it('is certain of a failure only if a read-only connection refuses writes after the limit', async () => {
+  const failures = await Promise.all([true, false].map((is) => repeated(new ManualClock(), () => false, is)));
+  expect(failures.map(({ failure }) => failure?.isCertain)).toEqual([true, undefined]);
 });
