@@ -114,7 +114,8 @@ const table = {
   'private-server-died': {
     level: 'blocker',
     isHarmful: true,
-    meaning: 'a [private server](private-servers.md) has ended without a fault, so the failures that follow say nothing about the application',
+    meaning:
+      'a [private server](private-servers.md) has ended without a fault, so the failures that follow say nothing about the application',
     remedy: 'free memory or disk space, and let no test shut the server down',
   },
   'trials-change-data': {
@@ -645,7 +646,8 @@ export function endsTest({ code }: Pick<Qualifier, 'code'>): boolean {
 /** Says why a test has ended at these items. */
 export function endedText(items: readonly Qualifier[]): string {
   const codes = [...new Set(items.map(({ code }) => code))].join(', ');
-  if (codes === 'private-server-died') return 'the test is inconclusive, because a private server has died: remove the cause, and run it again';
+  if (codes === 'private-server-died')
+    return 'the test is inconclusive, because a private server has died: remove the cause, and run it again';
   return `the test is refused, to protect development and its data: remove the cause of ${codes}, which cannot be accepted as a warning`;
 }
 

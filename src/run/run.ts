@@ -206,6 +206,8 @@ export class Run {
       listen: (onOutput) => this.listen(onOutput, this.ending),
       refuse: (reason) => this.#refuse(reason),
       isRefused: () => this.refusal !== null,
+      isEnding: () => this.ending.aborted,
+      onExit: (listener) => this.onExit(({ spec }) => listener(spec.name)),
     });
     resources.services.onChanged = () => this.#servicesChanged();
     this.supervisor.servicesChanged(resources.services.facts);

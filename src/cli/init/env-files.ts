@@ -9,9 +9,6 @@ import { parseEnvFile } from '../../supervisor/env-file/parse.ts';
 import { reversedOrderErrors } from '../../supervisor/env-file/problems.ts';
 import { defaultEnvRules, type EnvRules } from '../../supervisor/env-file/rules.ts';
 
-/** The files that Rails, Next.js and similar frameworks load during development. The first wins. */
-export const dotenvFiles = ['.env.development.local', '.env.local', '.env.development', '.env'];
-
 /** What a project's env files ask of the setting `envRules`. */
 interface NeededRules {
   /** Undefined if the default rules will do. */

@@ -57,7 +57,10 @@ export function leftOutNote(file: string, name: string, command: string): string
 function goCommands(folder: string): readonly Found[] {
   const names = existsSync(join(folder, 'go.mod')) ? namesIn(join(folder, 'cmd')).sort() : [];
   const isMain = (path: string): boolean =>
-    namesIn(join(folder, path)).some((file) => file === 'main.go' || (file.endsWith('.go') && /^package main\b/m.test(readIfThere(join(folder, path, file)))));
+    namesIn(join(folder, path)).some(
+      (file) =>
+        file === 'main.go' || (file.endsWith('.go') && /^package main\b/m.test(readIfThere(join(folder, path, file)))),
+    );
   return ['cmd', ...names.map((name) => `cmd/${name}`)]
     .filter((path) => names.length > 0 && isMain(path))
     .map((path) => [path, { name: basename(path), command: `go run ${shellWord(`./${path}`)}`, settings: goSettings }]);
@@ -82,7 +85,8 @@ function fastApi(folder: string): readonly Found[] {
   for (const file of pythonModules(folder)) {
     const source = readIfThere(join(folder, file));
     // The last assignment is the application, and a factory of the project may have made it.
-    const [, name] = [...source.matchAll(/^(app|application|api|\w+(?= *= *FastAPI\())(?: *: *\w+)? *= *[\w.]+\(/gm)].at(-1) ?? [];
+    const [, name] =
+      [...source.matchAll(/^(app|application|api|\w+(?= *= *FastAPI\())(?: *: *\w+)? *= *[\w.]+\(/gm)].at(-1) ?? [];
     if (name === undefined) continue;
     const root = importRootOf(folder, file, source);
     const target = `${relative(root, file).slice(0, -'.py'.length).replaceAll('/', '.')}:${name}`;
@@ -98,10 +102,16 @@ function* pythonModules(project: string): Generator<string> {
   for (const folder of folders) {
     const names = namesIn(join(project, folder)).sort();
     if (folder !== '.' && names.some((name) => /^(?:pyvenv\.cfg|pyproject\.toml)$/.test(name))) continue;
-    yield* ['main.py', 'app.py', 'api.py', 'server.py'].flatMap((name) => (names.includes(name) ? join(folder, name) : []));
+    yield* ['main.py', 'app.py', 'api.py', 'server.py'].flatMap((name) =>
+      names.includes(name) ? join(folder, name) : [],
+    );
     const isFolder = (name: string): boolean => tryOr(() => statSync(join(project, folder, name)).isDirectory(), false);
     if (folder === '.' || folder.split('/').length < moduleDepthMax)
-      folders.push(...names.filter((name) => /^\w+$/.test(name) && !auxiliaryFolder.test(name) && isFolder(name)).map((name) => join(folder, name)));
+      folders.push(
+        ...names
+          .filter((name) => /^\w+$/.test(name) && !auxiliaryFolder.test(name) && isFolder(name))
+          .map((name) => join(folder, name)),
+      );
   }
 }
 
@@ -137,6 +147,7 @@ function withPython(process: FoundProcess, folder: string): FoundProcess {
   const find = (name: string): string | undefined => [folder, '.'].map((parent) => join(parent, name)).find(existsSync);
   const own = find('.venv/bin/python');
   const manager = ['uv', 'poetry'].find((name) => find(`${name}.lock`));
-  const python = own !== undefined ? relative(folder, own) : manager !== undefined ? `${manager} run python` : 'python3';
+  const python =
+    own !== undefined ? relative(folder, own) : manager !== undefined ? `${manager} run python` : 'python3';
   return { ...process, command: process.command.replace(/^python3/, python) };
 }

@@ -7,18 +7,19 @@ import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { ok, type Result } from '../../base/result.ts';
-import { composeFileIn } from '../../run/isolation/files/frameworks/project-roots.ts';
-import { springFile, springProperty } from '../../run/isolation/files/frameworks/spring.ts';
 import { djangoFile, djangoServers } from '../../run/isolation/files/frameworks/django.ts';
+import { composeFileIn } from '../../run/isolation/files/frameworks/project-roots.ts';
 import { railsFile } from '../../run/isolation/files/frameworks/rails.ts';
 import { railsServers } from '../../run/isolation/files/frameworks/rails-config.ts';
+import { springFile, springProperty } from '../../run/isolation/files/frameworks/spring.ts';
 import type { ConfiguredServers } from '../../run/isolation/servers/configured-servers.ts';
 import { defaultOptions, defaultProcfile } from '../../run/options.ts';
 import { configFile } from '../../run/project/read-config.ts';
 import { configJsonSchema, parseConfig } from '../../supervisor/config/parse.ts';
+import { dotenvFiles } from '../../supervisor/env-file/rules.ts';
 import { createIfMissing, namesIn, readIfThere } from '../../supervisor/small-files.ts';
 import { findApplications } from './applications.ts';
-import { dotenvFiles, neededRules, variablesInFiles } from './env-files.ts';
+import { neededRules, variablesInFiles } from './env-files.ts';
 import { missingFor } from './missing.ts';
 import { fromMprocs } from './mprocs.ts';
 import { fromProcessCompose } from './process-compose.ts';
@@ -132,7 +133,10 @@ function configuredServers({ processes }: Stack, env: EnvironmentVariables): Con
   if (processes.some(({ command }) => /\bsidekiq\b/.test(command)) && !env['REDIS_PORT'] && !env['REDIS_HOST'])
     found.push({ urls: ['redis://localhost'], notes: [] });
   for (const folder of folders) {
-    found.push({ urls: [springProperty(readIfThere(join(folder, springFile)), 'spring.datasource.url', env)], notes: [] });
+    found.push({
+      urls: [springProperty(readIfThere(join(folder, springFile)), 'spring.datasource.url', env)],
+      notes: [],
+    });
     const settings = djangoFile(readIfThere(join(folder, 'manage.py')));
     if (settings === null) continue;
     const file = join(folder, settings);

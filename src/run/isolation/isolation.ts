@@ -15,6 +15,7 @@ import { sharesAllData } from './policy/consent.ts';
 import { type GuardedRun, type Links, PrivateServers } from './private-servers.ts';
 import { CallWatch, type WatchedCallers } from './routing/call-watch.ts';
 import { MovedPorts } from './routing/moved-ports.ts';
+import { PortCollisions } from './routing/port-collisions.ts';
 import { bypassesCluster, callerEnv, commandEnv, withTestEnv } from './routing/test-env.ts';
 import { SharingCheck } from './sharing-check.ts';
 
@@ -24,6 +25,7 @@ export interface AttachedRun extends Omit<GuardedRun, 'copyText'>, Pick<WatchedC
   /** Ends the run, because one of its processes would share data or a port with development. */
   refuse(reason: string): void;
   isRefused(): boolean;
+  onExit(listener: (name: string) => void): void;
 }
 
 export interface IsolationResources extends Links {
@@ -45,6 +47,7 @@ export class Isolation {
   readonly #plan: RunPlan;
   readonly #files: PrivateFiles;
   readonly #ports: MovedPorts;
+  readonly #collisions: PortCollisions;
   #run: AttachedRun | null = null;
 
   private constructor(
@@ -57,6 +60,7 @@ export class Isolation {
     this.sharing = new SharingCheck(plan.options, requestFolder, services, report);
     this.#files = new PrivateFiles(plan.options, report);
     this.#ports = new MovedPorts(report);
+    this.#collisions = new PortCollisions(plan.options, report);
     this.calls = new CallWatch(this.sharing.copies, {
       processes: () => this.#run?.processes() ?? [],
       services: () => services.declared,
@@ -78,12 +82,14 @@ export class Isolation {
     this.sharing.onRefused = run.refuse;
     this.servers.attach({ ...run, copyText: (caller, port) => this.calls.copyText(caller, port) });
     this.#files.attach(run.ownFolder);
+    if (this.#collisions.isWatching) run.listen((name, block) => this.#collisions.readOutput(name, block));
+    run.onExit((name) => this.#collisions.noteExit(name));
     if (this.servers.needsWatch) run.listen((name, block) => this.servers.readOutput(name, block));
   }
 
   /** Starts the private servers, and resolves to the specs with the ports that the test can have. */
   async provide(plan: RunPlan, specs: readonly Spec[]): Promise<Result<readonly Spec[], string>> {
-    const moved = await this.#ports.move(specs, plan);
+    const moved = await this.#ports.move(specs, plan, this.sharing.copies);
     const provided = await this.servers.provide(plan, this.#ports.moves);
     return provided.ok ? ok(moved) : provided;
   }
@@ -109,7 +115,7 @@ export class Isolation {
     const prepared = planned.map((one) => ({ ...one, process: this.#ports.lead(this.#files.lead(one.process)) }));
     const all = prepared.map(({ process }) => process);
     const added = prepared.flatMap(({ spec, process }) => (starting.includes(spec) ? process : []));
-    await this.#ports.reportUnmoved(added, plan, sharing.copies);
+    for (const spec of added) await this.#collisions.watch(spec, this.#ports.isMoved(spec.name), sharing.copies);
     const accepted: T[] = [];
     const refusals: string[] = [];
     await sharing.survey(all);
@@ -136,7 +142,7 @@ export class Isolation {
 
   /** Refuses a test that uses what is not its own. */
   async lookForHarm(ending: AbortSignal): Promise<void> {
-    await this.calls.look();
+    await Promise.all([this.calls.look(), this.servers.look()]);
     if (this.#run?.isRefused() === false) await this.#files.look(this.#run.processes(), ending);
     if (this.#run?.isRefused() === false) await this.sharing.lookForDatabases(this.#run.processes(), this.copiedPaths);
   }

@@ -53,6 +53,7 @@ export interface Links {
 export interface GuardedRun extends Omit<RouterContext, 'services' | 'report'> {
   /** Has a folder removed even if this process is killed. */
   ownFolder(folder: string): void;
+  isEnding(): boolean;
 }
 
 interface Guarded {
@@ -283,6 +284,11 @@ export class PrivateServers {
     ];
   }
 
+  /** Refuses a test that has needed a database which its copy lacks. */
+  async look(): Promise<void> {
+    await this.#guarded?.survey.replacements.look();
+  }
+
   /** Resolves when the private servers and their data are gone. */
   async close(): Promise<void> {
     this.#testSockets.close();
@@ -310,6 +316,7 @@ export class PrivateServers {
       publishServices,
       report: (notice) => this.#reportOnce(notice),
       plan: () => this.#plan,
+      isEnding: () => this.#run?.isEnding() === true,
       judge: (server, role, port) => router.judgeConnection(server, role, port),
     });
     const survey = new Survey(this.#plan, guard, listeners, replacements);

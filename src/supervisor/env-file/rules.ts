@@ -22,3 +22,6 @@ export function laterWins(files: readonly string[]): EnvFileLists {
 export function asOneList(lists: EnvFileLists, rules: EnvRules): readonly string[] {
   return (rules === 'goreman' ? lists.toReversed() : lists).flat();
 }
+
+/** The files that Rails, Next.js and similar frameworks load during development. The first wins. */
+export const dotenvFiles = ['.env.development.local', '.env.local', '.env.development', '.env'];

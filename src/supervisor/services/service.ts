@@ -72,7 +72,8 @@ export function resolveService(
 
 export function serviceParticipant({ name, env, addresses, shareData, isPrivate, isImplicit }: Service): Participant {
   const protocols = [...env.flatMap(protocolsOfVariable), ...addresses.map(({ port }) => protocolAtPort(port))];
-  const isTool = shareData !== true && !isImplicit && !protocols.some(isStore) && addresses.every(({ host }) => isLocalhost(host));
+  const isTool =
+    shareData !== true && !isImplicit && !protocols.some(isStore) && addresses.every(({ host }) => isLocalhost(host));
   return {
     name,
     entry: name,

@@ -270,11 +270,17 @@ describe('a project without a Procfile', () => {
 
   it.each([
     [{ 'main.py': 'service = FastAPI()' }, 'python3 -m uvicorn main:service'],
-    [{ 'app/main.py': 'from app.api import router\napp = FastAPI()', 'uv.lock': '' }, 'uv run python -m uvicorn app.main:app'],
+    [
+      { 'app/main.py': 'from app.api import router\napp = FastAPI()', 'uv.lock': '' },
+      'uv run python -m uvicorn app.main:app',
+    ],
     [{ 'app/main.py': 'import routes\napp: FastAPI = FastAPI()' }, 'python3 -m uvicorn main:app --app-dir app'],
     [{ 'src/app/main.py': 'from .core import make\napp = make(1)' }, 'python3 -m uvicorn app.main:app --app-dir src'],
     [{ 'src/web/main.py': 'from ..core import make\napp = make()' }, 'python3 -m uvicorn src.web.main:app'],
-    [{ 'tests/main.py': 'app = FastAPI()', 'a/b/__init__.py': '', 'a/b/app.py': 'app = FastAPI()' }, 'python3 -m uvicorn b.app:app --app-dir a'],
+    [
+      { 'tests/main.py': 'app = FastAPI()', 'a/b/__init__.py': '', 'a/b/app.py': 'app = FastAPI()' },
+      'python3 -m uvicorn b.app:app --app-dir a',
+    ],
   ])('runs FastAPI from %j', (files, command) => {
     expect(commandsOf({ 'requirements.txt': 'fastapi', ...files })).toEqual([`api: ${command} --port $PORT`]);
   });

@@ -1,7 +1,8 @@
-/** The folders that env files name, and the files that a test has Node, Ruby and Python load. */
+/** The folders and ports that env files name, and the files that a test has Node, Ruby and Python load. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { freePorts } from '../../support/ports.ts';
 import { machine } from './checkouts.ts';
 
 const createDatabase = `node -e 'new (require("node:sqlite").DatabaseSync)("dev.db").exec("create table photos (file text)")'`;
@@ -38,6 +39,26 @@ it('does not let a test of the library use other data than its processes', async
 
   expect(await attempt('p', 'node test.mjs')).toMatch(/DATABASE_URL of this program names.*usesClusterEnv.*exit 1$/s);
   expect(await succeed('p', 'node test.mjs stated')).toMatch(/^file:.*\/copies\/.*\/dev\.db$/m);
+}, 120_000);
+
+it('moves the ports of variables that start holds, and ends for one in the code', async (context) => {
+  const [port, metrics, fixed] = await freePorts(3);
+  const { succeed, attempt } = machine(context, {
+    'p/Procfile': 'web: node server.cjs APP_PORT METRICS_PORT\nother: node server.cjs FIXED',
+    'p/clusterctl.yaml': 'envFiles: []\nbasePort: none\ndefaults: { ready: { log: listening } }',
+    'p/.env': `APP_PORT=${port}\nMETRICS_PORT=${metrics}\nFIXED=${fixed}`,
+    // It survives its error, as an application under a file watcher does.
+    'p/server.cjs': `process.loadEnvFile(); setInterval(() => {}, 1e6);
+      const listen = (name) => require('events').once(require('http').createServer((_, r) => r.end(name)).listen(process.env[name]), 'listening');
+      Promise.all(process.argv.slice(2).map(listen)).then(() => console.log('listening'), console.error);`,
+  });
+  await succeed('p', 'clusterctl start --detach && clusterctl wait ready');
+
+  const fetched = `node -e 'fetch("http://localhost:" + process.env.CLUSTERCTL_PORT_WEB).then((r) => r.text()).then(console.log)'`;
+  expect(await succeed('p', `clusterctl test -m web=1 -- ${fetched}`)).toMatch(/gets METRICS_PORT=.*^APP_PORT$/ms);
+  expect(await attempt('p', 'clusterctl test --timeout 1h -- true')).toContain(
+    `Procfile:2: other cannot listen on port ${fixed}, at which clusterctl start runs it, and a test cannot move it: give it $PORT`,
+  );
 }, 120_000);
 
 it('breaks no program with its preloads, and needs no variable but NODE_OPTIONS for Node', async (context) => {

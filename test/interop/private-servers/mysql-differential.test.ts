@@ -124,8 +124,12 @@ function differentialTests(flavour: Flavour): void {
   });
 
   it('refuses the test for an unnamed database that cannot be copied only when it is used or listed', async () => {
-    await development.sql(`CREATE DATABASE hidden; CREATE TABLE hidden.notes (id int); GRANT SELECT ON hidden.* TO app@localhost`);
-    onTestFinished(async () => void (await development.sql('REVOKE SELECT ON hidden.* FROM app@localhost; DROP DATABASE hidden')));
+    await development.sql(
+      `CREATE DATABASE hidden; CREATE TABLE hidden.notes (id int); GRANT SELECT ON hidden.* TO app@localhost`,
+    );
+    onTestFinished(
+      async () => void (await development.sql('REVOKE SELECT ON hidden.* FROM app@localhost; DROP DATABASE hidden')),
+    );
     const ask = (sql: string) => test({ '.env': dotenv('app:pw') }, `${client('app', 'pw')} -e '${sql}' || true`);
     expect(await ask('SELECT count(*) FROM shop.orders')).toMatch(/^3\nexit 0$/m);
     expect(await ask('SHOW DATABASES')).toMatch(/lists the database hidden.*under databases.*exit 1$/s);

@@ -128,7 +128,10 @@ processes: { assigned: { ready: finished }, own: { ready: finished, envFile: own
     await development.sql(`create role keeper; create role guest; create database tenant owner app; create database moved owner keeper;
       revoke connect on database tenant from public; grant connect on database tenant to guest;
       comment on database tenant is 'Café'; alter database tenant set search_path = own`);
-    await development.sql('create table marks as select 1; create role author; alter table marks owner to author', 'moved');
+    await development.sql(
+      'create table marks as select 1; create role author; alter table marks owner to author',
+      'moved',
+    );
     const command = `ask() { psql -XAtq "$1" -c "$2" 2>&1 | head -1; }; export PGUSER=trusted PGCLIENTENCODING=UTF8
       facts="select has_database_privilege('banned', oid, 'connect'), has_database_privilege('guest', oid, 'connect'), shobj_description(oid, 'pg_database') from pg_database where datname = 'tenant'"
       ask shop "$facts"; ask shop 'drop role author'

@@ -21,7 +21,13 @@ import {
   packetOf,
 } from './packets.ts';
 import { afterAttributes } from './parameters.ts';
-import { hasReadOnlyWords, readOnlyTransactionError, replicaSql, replicaVariables, showsVariables } from './replica-sql.ts';
+import {
+  hasReadOnlyWords,
+  readOnlyTransactionError,
+  replicaSql,
+  replicaVariables,
+  showsVariables,
+} from './replica-sql.ts';
 import {
   type MysqlResult,
   type ResponseShape,

@@ -15,6 +15,13 @@ import {
 } from '../servers/development.ts';
 import { commandDigestOf, stopDigestOf } from '../servers/holdings.ts';
 
+type Copied = Pick<ProcessSpec, 'entry' | 'cwd' | 'command'>;
+
+export interface HeldPort extends Pick<CopyPort, 'port' | 'pid'> {
+  /** Whether it is the `$PORT` that `start` has given the entry. */
+  readonly isOwn: boolean;
+}
+
 /** Asks development once, and only when something depends on it. */
 export class DevelopmentCopies {
   readonly #procfile: string | null;
@@ -37,7 +44,12 @@ export class DevelopmentCopies {
 
   /** Resolves to the ports of the development copies of this process. */
   async portsOf(spec: ProcessSpec): Promise<readonly CopyPort[]> {
-    const ofRun = async (run: DevelopmentRun): Promise<readonly CopyPort[]> => {
+    return (await this.heldPorts(spec)).map(({ port, pid }) => ({ port, pid, spec }));
+  }
+
+  /** The same for a process that is not prepared yet. */
+  async heldPorts(spec: Copied): Promise<readonly HeldPort[]> {
+    const ofRun = async (run: DevelopmentRun): Promise<readonly HeldPort[]> => {
       const { pid, holdings, hasProcfile } = run;
       const names = typeof holdings === 'string' ? [] : holdings.filter(isCopyOf(spec)).map(({ name }) => name);
       if (names.length === 0 && !hasProcfile) return [];
@@ -46,7 +58,7 @@ export class DevelopmentCopies {
       const copies = (await listening).filter(
         ({ name, entry }) => names.includes(name) || (hasProcfile && entry === spec.entry),
       );
-      return copies.flatMap(({ ports }) => ports.map((port) => ({ port, pid, spec })));
+      return copies.flatMap(({ ports, ownPort }) => ports.map((port) => ({ port, pid, isOwn: port === ownPort })));
     };
     return (await Promise.all((await this.runs).map(ofRun))).flat();
   }
@@ -81,7 +93,7 @@ export class DevelopmentCopies {
 }
 
 /** Another Procfile of the project may have the same entry, and a scenario's application the same command. */
-function isCopyOf(spec: ProcessSpec): (holdings: Holdings) => boolean {
+function isCopyOf(spec: Copied): (holdings: Holdings) => boolean {
   const [folder, digest] = [realPath(spec.cwd), commandDigestOf(spec)];
   return ({ cwd, entry, commandDigest }) => cwd === folder && (entry === spec.entry || commandDigest === digest);
 }

@@ -64,12 +64,17 @@ export async function askPorts({
   socket,
   holdings,
 }: DevelopmentRun): Promise<
-  readonly { readonly name: string; readonly entry: string; readonly ports: readonly number[] }[]
+  readonly {
+    readonly name: string;
+    readonly entry: string;
+    readonly ports: readonly number[];
+    readonly ownPort: number | null;
+  }[]
 > {
   const reply = holdings === 'silent' ? null : await askSupervisor(socket, { command: 'ports' }, responseTimeoutMs);
-  return (reply?.ok ? reply.status.processes : []).map(({ name, entry, listening = [] }) => {
+  return (reply?.ok ? reply.status.processes : []).map(({ name, entry, port: ownPort, listening = [] }) => {
     const published = typeof holdings === 'string' ? [] : (holdings.find((one) => one.name === name)?.published ?? []);
-    return { name, entry, ports: [...new Set([...listening.map(({ port }) => port), ...published])] };
+    return { name, entry, ownPort, ports: [...new Set([...listening.map(({ port }) => port), ...published])] };
   });
 }
 

@@ -32,7 +32,7 @@ export async function holdingsOf(
   return Promise.all(processes.map(describe));
 }
 
-export function commandDigestOf({ command }: ProcessSpec): string {
+export function commandDigestOf({ command }: Pick<ProcessSpec, 'command'>): string {
   return digestOf([command]);
 }
 

@@ -46,6 +46,7 @@ export interface ReplacementContext {
   readonly testSockets: TestSockets;
   readonly report: Report;
   plan(): RunPlan;
+  isEnding(): boolean;
   readonly relay: Relay | null;
   /** Resolves when the run knows the services that the replacements are. */
   publishServices(): Promise<void>;
@@ -139,7 +140,7 @@ export class Replacements {
     const known = this.#servers.get(replacement);
     if (known !== undefined) return ok(known);
     const { server } = replacement;
-    const { guard, plan, report } = this.#context;
+    const { guard, plan, report, isEnding } = this.#context;
     const [refusal] = server.mentions.flatMap(({ text }) => (text === null ? [] : (kind.refusalOf(text) ?? [])));
     if (refusal !== undefined) return err(refusal);
     const configured = this.configured.filter(({ scheme }) => scheme === kind.scheme);
@@ -150,11 +151,24 @@ export class Replacements {
       onProgress: (text) => report(`copying ${name}: ${text}`),
       onUnread: (unread) =>
         report(qualifier('unread-settings', `the private server for ${name} may differ from it: ${unread.join('; ')}`)),
-      onDied: (clause) => report(qualifier('private-server-died', `the test's private server for ${name} ${clause}, and no fault has done that`)),
+      onDied: (clause) => {
+        // A `stop` command may shut it down.
+        if (!isEnding())
+          report(
+            qualifier(
+              'private-server-died',
+              `the test's private server for ${name} ${clause}, and no fault has done that`,
+            ),
+          );
+      },
       onRefused: (reason) => report(noPrivateServer([{ server, reason }])),
     });
     this.#servers.set(replacement, created);
     return ok(created);
+  }
+
+  async look(): Promise<void> {
+    await Promise.all(this.#servers.values().map((server) => server.look()));
   }
 
   async close(): Promise<void> {

@@ -76,7 +76,9 @@ it.for([
   ['9 Connect\troot@localhost on blog2 using TCP/IP', null],
   ['9 Query\tSELECT 1 FROM information_schema.tables\nWHERE table_schema = database()', null],
 ] as const)("MySQL's log line %j %s a database that is left out", ([line, verb]) => {
-  const refusal = leftOutRefusal(`\t\t${line}\n\t\t    10 Query\tSET table_schema = 1\n`, [{ name: 'blog', reason: '' }]);
+  const refusal = leftOutRefusal(`\t\t${line}\n\t\t    10 Query\tSET table_schema = 1\n`, [
+    { name: 'blog', reason: '' },
+  ]);
   expect(refusal?.split(' ')[2] ?? null).toBe(verb);
 });
 

@@ -11,17 +11,26 @@ const composeSchema = z.object({
 
 /** Replaces Compose's `$NAME`, `${NAME}` and `${NAME:-default}`. */
 export function interpolated(value: string, env: EnvironmentVariables): string {
-  return value.replace(/\$\$|\$\{(\w+)(?::?-([^}]*)|:?\?[^}]*)?\}|\$(\w+)/g, (_, braced?: string, fallback = '', bare?: string) => {
-    const name = braced ?? bare;
-    return name === undefined ? '$' : env[name] || fallback;
-  });
+  return value.replace(
+    /\$\$|\$\{(\w+)(?::?-([^}]*)|:?\?[^}]*)?\}|\$(\w+)/g,
+    (_, braced?: string, fallback = '', bare?: string) => {
+      const name = braced ?? bare;
+      return name === undefined ? '$' : env[name] || fallback;
+    },
+  );
 }
 
 /** The account of the application comes before root. A file that cannot be read has none. */
-export function composeDatabases(file: string, content: string, env: EnvironmentVariables): readonly ConfiguredDatabase[] {
+export function composeDatabases(
+  file: string,
+  content: string,
+  env: EnvironmentVariables,
+): readonly ConfiguredDatabase[] {
   const read = readForeignFile(file, content, composeSchema);
   return Object.values(read.ok ? read.value.data.services : {}).flatMap(({ environment = {} } = {}) => {
-    const pairs = Array.isArray(environment) ? environment.map((line) => line.split(/=(.*)/s)) : Object.entries(environment);
+    const pairs = Array.isArray(environment)
+      ? environment.map((line) => line.split(/=(.*)/s))
+      : Object.entries(environment);
     const variables = new Map(pairs.map(([name = '', value]) => [name, interpolated(value ?? `$${name}`, env)]));
     const setting = (name: string): string => variables.get(`MARIADB_${name}`) ?? variables.get(`MYSQL_${name}`) ?? '';
     const logins = [
@@ -30,6 +39,13 @@ export function composeDatabases(file: string, content: string, env: Environment
     ];
     return logins
       .filter(({ user }) => user !== '')
-      .map((login) => ({ file, scheme: 'mysql', ...login, database: setting('DATABASE'), localPort: null, fixed: null }));
+      .map((login) => ({
+        file,
+        scheme: 'mysql',
+        ...login,
+        database: setting('DATABASE'),
+        localPort: null,
+        fixed: null,
+      }));
   });
 }

@@ -40,9 +40,12 @@ export async function configuredDatabases(plan: RunPlan): Promise<readonly Confi
     const settings = djangoFile(readIfThere(join(root, 'manage.py')));
     return settings === null ? [] : readFile(join(root, settings), djangoDatabases);
   });
-  const ofSpring = roots.map((root) => join(root, springFile)).flatMap((path) => springDatabases(relative('.', path), readIfThere(path), env));
+  const ofSpring = roots
+    .map((root) => join(root, springFile))
+    .flatMap((path) => springDatabases(relative('.', path), readIfThere(path), env));
   const compose = composeFileIn('.');
-  const ofCompose = compose === undefined ? [] : (await import('./compose.ts')).composeDatabases(compose, readIfThere(compose), env);
+  const ofCompose =
+    compose === undefined ? [] : (await import('./compose.ts')).composeDatabases(compose, readIfThere(compose), env);
   const railsFiles = roots.map((root) => join(root, railsFile)).filter((path) => existsSync(path));
   const readRails = railsFiles.length === 0 ? () => [] : (await import('./rails-config.ts')).railsDatabases;
   return [...railsFiles.flatMap((path) => readFile(path, readRails)), ...ofDjango, ...ofSpring, ...ofCompose];

@@ -16,7 +16,11 @@ export function springProperty(content: string, key: string, env: EnvironmentVar
   );
 }
 
-export function springDatabases(file: string, content: string, env: EnvironmentVariables): readonly ConfiguredDatabase[] {
+export function springDatabases(
+  file: string,
+  content: string,
+  env: EnvironmentVariables,
+): readonly ConfiguredDatabase[] {
   const property = (name: string): string => springProperty(content, `spring.datasource.${name}`, env);
   const url = property('url');
   const parsed = parseConnectionString(url);

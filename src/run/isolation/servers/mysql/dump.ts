@@ -53,7 +53,12 @@ export async function dump(
       hasUnnamed = unnamed.length > 0;
       if (sizeOf(unnamed) > noticeableBytes)
         onProgress(
-          `its login also sees ${plainText(listed(unnamed.map(({ name }) => name), 'and'))} (${humanBytes(sizeOf(unnamed))}): to copy less, list the project's databases under databases of its service`,
+          `its login also sees ${plainText(
+            listed(
+              unnamed.map(({ name }) => name),
+              'and',
+            ),
+          )} (${humanBytes(sizeOf(unnamed))}): to copy less, list the project's databases under databases of its service`,
         );
       return await copy(access.value, source.value, spool, onProgress);
     } catch (error) {
@@ -81,7 +86,8 @@ async function copy(
   if (!help.ok) return err(`cannot run ${plainText(access.programs.server)} (${help.error}): check its installation`);
   const volatile = await memoryTables(source);
   const components = await readComponents(access);
-  const ofLog = source.leftOut.length === 0 ? [] : ['--general-log', '--log-output=FILE', `--general-log-file=../${generalLog}`];
+  const ofLog =
+    source.leftOut.length === 0 ? [] : ['--general-log', '--log-output=FILE', `--general-log-file=../${generalLog}`];
   const facts = await scriptFacts(access, accounts, help.value, volatile, [...components.flags, ...ofLog]);
   const bytes = sizeOf(source.databases);
   const snapshots: Snapshot[] = [];
@@ -95,7 +101,10 @@ async function copy(
     // The loader reports why it has stopped reading.
     await sendAll(
       sink,
-      { creations: [...components.beforeData, ...accounts.creations], grants: [...accounts.grants, ...components.afterData] },
+      {
+        creations: [...components.beforeData, ...accounts.creations],
+        grants: [...accounts.grants, ...components.afterData],
+      },
       spool,
       snapshots.flatMap(({ tables }) => tables),
       volatile,
@@ -187,7 +196,13 @@ async function scriptFacts(
   }
   // The copy must not offer this user's account to everybody whom the server of another user trusts.
   const hasOnlySocket = access.changesUser && accounts.hasOpenSuperuser;
-  return { flags: { ...flags, ofServer: [...flags.ofServer, ...addedFlags] }, hasZones: hasZones === '1', timeZone: timeZoneOf(access, Number(offset)), files, hasOnlySocket };
+  return {
+    flags: { ...flags, ofServer: [...flags.ofServer, ...addedFlags] },
+    hasZones: hasZones === '1',
+    timeZone: timeZoneOf(access, Number(offset)),
+    files,
+    hasOnlySocket,
+  };
 }
 
 /** `offsetMinutes` is that of the server's system, which may have got another TZ than this process. */

@@ -85,7 +85,11 @@ async function candidateOf(
   chosen: readonly Candidate[],
   name: string,
 ): Promise<Result<Candidate, string>> {
-  const reader = await readerOf(access, chosen.map((one) => one.reader), name);
+  const reader = await readerOf(
+    access,
+    chosen.map((one) => one.reader),
+    name,
+  );
   if (!reader.ok) return reader;
   const tables = await reader.value.rows(
     `SELECT table_name, engine, data_length + index_length FROM information_schema.tables WHERE table_schema = ${literal(name)}`,

@@ -60,7 +60,8 @@ export class LateCopies {
   async prepareFor({ template, mayRename }: DatabaseUse): Promise<Result<unknown, string>> {
     if (mayRename) this.#complete.clear();
     const placeholder = template === null ? ok(null) : await this.placeholderOf(template);
-    const provided = placeholder.ok && placeholder.value !== null ? await this.provide(placeholder.value.id) : placeholder;
+    const provided =
+      placeholder.ok && placeholder.value !== null ? await this.provide(placeholder.value.id) : placeholder;
     await Promise.all(this.#copies.values());
     return provided;
   }

@@ -88,7 +88,10 @@ export async function readSettings({
   ];
   const unread = `${plainText(`${reader.user} cannot read the server's ${listed(missing, 'and')}`)}: ${loginRemedy('is a superuser')}`;
   return ok({
-    values: { ...Object.fromEntries([...values, ...hidden].map(withoutLoginLibrary)), ...(customValues.ok && customValues.value) },
+    values: {
+      ...Object.fromEntries([...values, ...hidden].map(withoutLoginLibrary)),
+      ...(customValues.ok && customValues.value),
+    },
     unread: missing.length === 0 ? [] : [unread],
   });
 }
