@@ -131,7 +131,7 @@ function importRootOf(project: string, file: string, source: string): string {
 /** Gradle's daemon would keep the application when the entry stops. */
 function springBoot(folder: string): readonly Found[] {
   const tools = [
-    ['pom.xml', 'mvn', 'spring-boot:run', /spring-boot-maven-plugin(?<!<packaging>pom<[^]*)/],
+    ['pom.xml', 'mvn', 'spring-boot:run', /^(?!.*<packaging>pom<).*spring-boot-maven-plugin/s],
     ['build.gradle', 'gradle', 'bootRun --no-daemon', /org\.springframework\.boot["'](?!.*apply.false)/],
     ['build.gradle.kts', 'gradle', 'bootRun --no-daemon', /org\.springframework\.boot["'](?!.*apply.false)/],
   ] as const;

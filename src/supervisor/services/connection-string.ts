@@ -41,6 +41,11 @@ export function schemeOf(text: string): string | null {
   return /^(?:jdbc:|r2dbc:)?([a-z][\w+.-]*):\/\//i.exec(text)?.[1]?.toLowerCase() ?? null;
 }
 
+/** Applications build their URL from such a prefix, as from `postgresql+asyncpg://`, so it names no server. */
+export function isOnlyScheme(text: string): boolean {
+  return /^[\w+.:-]+:\/\/$/.test(text);
+}
+
 export function formatAddress({ host, port }: Address): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
@@ -55,8 +60,7 @@ export function isSameAddress(a: Address, b: Address): boolean {
 }
 
 function parseUrl(text: string, scheme: string, afterScheme: number): Result<ConnectionString, string> {
-  // Applications build their URL from such a prefix, as in `DB_PREFIX=postgresql+asyncpg://`.
-  if (afterScheme === text.length) return err('it is only the scheme of a URL: add a host, or name another variable');
+  if (isOnlyScheme(text)) return err('it is only the scheme of a URL: add a host, or name another variable');
   if (scheme.endsWith('+srv')) return err('+srv URLs are not supported: list the hosts in the URL');
   // Passwords often have an unescaped `/` or `#`, and parameters an `@`.
   const [beforeParameters = ''] = text.split(/[?;]\w+=/);

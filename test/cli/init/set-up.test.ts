@@ -263,7 +263,7 @@ it('does not enable the release entry of a Procfile for Heroku, and says how to 
   );
 });
 
-describe('a project without a Procfile', () => {
+describe('the program of a framework', () => {
   const commandsOf = (files: Readonly<Record<string, string>>) =>
     stackOf({ Procfile: null, ...files }).processes.map(({ name, command }) => `${name}: ${command}`);
   const goMain = 'package main';

@@ -46,13 +46,13 @@ it('moves the ports of variables that start holds, and ends for one in the code'
   const { succeed, attempt } = machine(context, {
     'p/Procfile': 'web: node server.cjs APP_PORT METRICS_PORT\nother: node server.cjs FIXED',
     'p/clusterctl.yaml': 'envFiles: []\nbasePort: none\ndefaults: { ready: { log: listening } }',
-    'p/.env': `APP_PORT=${port}\nMETRICS_PORT=${metrics}\nFIXED=${fixed}`,
+    'p/.env': `APP_PORT=${port}\nMETRICS_PORT=${metrics}\nFIXED=${fixed}\nREDIS_PREFIX=redis://`,
     // It survives its error, as an application under a file watcher does.
     'p/server.cjs': `process.loadEnvFile(); setInterval(() => {}, 1e6);
       const listen = (name) => require('events').once(require('http').createServer((_, r) => r.end(name)).listen(process.env[name]), 'listening');
       Promise.all(process.argv.slice(2).map(listen)).then(() => console.log('listening'), console.error);`,
   });
-  await succeed('p', 'clusterctl start --detach && clusterctl wait ready');
+  await succeed('p', 'clusterctl start --detach');
 
   const fetched = `node -e 'fetch("http://localhost:" + process.env.CLUSTERCTL_PORT_WEB).then((r) => r.text()).then(console.log)'`;
   expect(await succeed('p', `clusterctl test -m web=1 -- ${fetched}`)).toMatch(/gets METRICS_PORT=.*^APP_PORT$/ms);

@@ -92,6 +92,7 @@ async function provide(project: Project) {
     copyText: () => null,
     publishServices: async () => {},
     ownFolder() {},
+    isEnding: () => false,
   });
   const provided = await servers.provide(plan.value, []);
   return {

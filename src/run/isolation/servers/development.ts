@@ -60,10 +60,7 @@ function relationOf(
 }
 
 /** Resolves to the ports on which each process of the run listens, with its entry. Empty if the run does not respond. */
-export async function askPorts({
-  socket,
-  holdings,
-}: DevelopmentRun): Promise<
+export async function askPorts({ socket, holdings }: DevelopmentRun): Promise<
   readonly {
     readonly name: string;
     readonly entry: string;

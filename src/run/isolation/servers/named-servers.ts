@@ -6,6 +6,7 @@ import type { Address } from '../../../supervisor/participant.ts';
 import {
   formatAddress,
   isLocalhost,
+  isOnlyScheme,
   parseConnectionString,
   postgresSocket,
   schemeOf,
@@ -186,6 +187,7 @@ function mentionsIn(env: EnvironmentVariables): readonly Found[] {
 
 function mentionsOf(variable: string, text: string): readonly Found[] {
   if (!/^\w.*[:=]/.test(text) && !(text.startsWith('/') && /SOCKET$/i.test(variable))) return [];
+  if (isOnlyScheme(text)) return [];
   const scheme = schemeOf(text);
   const [ofScheme, ofName] = [protocolOfScheme(scheme ?? ''), protocolsOfVariable(variable)];
   const isStoreUrl = isStore(ofScheme) || ofScheme === mail;

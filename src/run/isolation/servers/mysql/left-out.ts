@@ -11,7 +11,7 @@ const beforeObject = String.raw`\b(?:from|join|into|update|tables?|exists|view|c
 const beforeDatabase = String.raw`\b(?:use|database|schema|(?:database|schema)\s+if\s+(?:not\s+)?exists|(?:tables|status|triggers|events)\s+(?:from|in))\s+`;
 const showDatabases = /\bshow\s+(?:databases|schemas)\b(?:\s+like\s+(['"])(.*?)\1)?/gi;
 /** A query of the catalog that names its schema, as those of migration tools do, lists no other. */
-const catalogQuery = /\binformation_schema`?\s*\.\s*`?(?:schemata|tables)\b((?:(?!\n[^\n]*\t *\d+ [A-Z])[^])*)/gi;
+const catalogQuery = /\binformation_schema`?\s*\.\s*`?(?:schemata|tables)\b((?:(?!\n[^\n]*\t *\d+ [A-Z]).)*)/gis;
 const namesSchema = /(?:schema|schema_name)`?\)?\s*(?:=|<=>|in\b)/i;
 
 /** Returns the reason with its remedy if the lines of the log use or list one of the databases, and otherwise null. */
@@ -20,14 +20,14 @@ export function leftOutRefusal(log: string, databases: readonly LeftOutDatabase[
   const patterns = [...log.matchAll(showDatabases)].map(([, , pattern = '%']) => likeExpression(pattern));
   for (const { name, reason } of databases) {
     const isListed = listsAll || patterns.some((pattern) => pattern.test(name));
-    const verb = useOf(name).test(log) ? 'uses' : isListed ? 'lists' : null;
+    const verb = patternOfUse(name).test(log) ? 'uses' : isListed ? 'lists' : null;
     if (verb !== null)
       return `the test ${verb} the database ${plainText(name)}, which is not copied (${reason}). To test without it, list the project's databases under databases of its service`;
   }
   return null;
 }
 
-function useOf(name: string): RegExp {
+function patternOfUse(name: string): RegExp {
   const bare = RegExp.escape(name);
   const quoted = `(?:\`${bare}\`|"${bare}"|${bare}(?![\\w$]))`;
   const forms = [
