@@ -164,7 +164,7 @@ const producers: Readonly<Record<string, string>> = {
   'run/isolation/files/container-check': 'taken-over',
   'interop/private-servers/differential': 'unread-settings',
   'interop/private-servers/mysql-clients': 'sandbox',
-  'interop/private-servers/servers': 'empty-server shared-broker',
+  'interop/private-servers/servers': 'empty-server private-server-died shared-broker',
   'run/isolation/private-servers': 'no-private-server closed-port closed-call',
   'run/project/env-rules': 'ignored-env-text',
   'run/changes/rereading.slow': 'empty-pipe',
