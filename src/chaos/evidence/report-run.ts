@@ -252,6 +252,7 @@ function describe({ story, load, timeline: { faults, lanes, exits } }: RunFigure
 
 function legend({ story, load, timeline }: RunFigure): Markup {
   const { faults, exits, failures } = timeline;
+  const hasFailure = timeline.lanes.some(({ failure }) => failure.length > 0);
   const has = (type: string) => timeline.lanes.some((lane) => lane.type === type);
   const entry = (type: string, text: string) => html`<li><i class="${type}"></i>${text}</li>`;
   const lanes = story === null ? [] : [...story.members, ...story.others];
@@ -267,8 +268,8 @@ ${exits.some(({ cause }) => cause === 'fault') ? entry('killed', 'ended by a fau
 ${exits.some(({ cause }) => cause === 'crash') ? entry('crashed', 'has crashed') : null}
 ${has('probe') ? entry('holds', 'probe holds') : null}
 ${has('action') ? [entry('holds', 'action succeeds'), entry('line idle', 'action is not run')] : null}
-${timeline.lanes.some(({ failure }) => failure.length > 0) ? entry('found', 'the failure that is reported above') : null}
-${timeline.lanes.some(({ bad }) => bad.length > 0) ? entry('fails', 'other failed attempts') : null}
+${hasFailure ? entry('found', 'the failure that is reported above') : null}
+${timeline.lanes.some(({ bad }) => bad.length > 0) ? entry('fails', hasFailure ? 'other failed attempts' : 'failed attempts') : null}
 ${failures.length === 0 ? null : entry('witness', 'a failed check, or its operations')}
 ${load === null ? null : [entry('calm', 'answered'), entry('lost', 'failed, or no answer'), entry('line mid', 'median latency'), entry('line slow', '99th percentile')]}
 ${faults.slice(0, keyedFaultsMax).map(({ id, text }) => html`<li><b>${id}</b> ${text}</li>`)}

@@ -219,8 +219,8 @@ export interface StepResult {
   readonly failover?: { readonly cluster: string; readonly electionMs: number | null };
   /** On the clock of the history. */
   readonly startMs: number;
-  /** When the step's fault began. A fault step first waits for the application. */
-  readonly injectedMs?: number;
+  /** When a fault step injected or healed its fault. Such a step first waits for the application and the probes. */
+  readonly appliedMs?: number;
   /** When the step was done and, if it was a fault, healed. */
   readonly endMs: number;
   readonly outcome: Outcome;
@@ -392,8 +392,8 @@ export function checkText({ detail, coverage }: Pick<CheckResult, 'detail' | 'co
 }
 
 /** Returns the time at which the terminal and the report show a step. */
-export function stepMs({ startMs, injectedMs }: Pick<StepResult, 'startMs' | 'injectedMs'>): number {
-  return injectedMs ?? startMs;
+export function stepMs({ startMs, appliedMs }: Pick<StepResult, 'startMs' | 'appliedMs'>): number {
+  return appliedMs ?? startMs;
 }
 
 export function moment(atMs: number): Span {

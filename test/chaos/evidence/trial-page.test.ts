@@ -17,7 +17,7 @@ const step: StepResult = {
   outcome: 'passed',
   detail: '',
   startMs: 2_900,
-  injectedMs: 4_800,
+  appliedMs: 4_800,
   endMs: 9_000.9,
 };
 

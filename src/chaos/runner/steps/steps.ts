@@ -347,7 +347,7 @@ export class StepRunner {
       ...action,
       ...(this.#try !== null && { try: this.#try }),
       startMs,
-      ...(task.type === 'fault' && isInjection(task.command) && this.#injectionOf(done, fromMs)),
+      ...(task.type === 'fault' && { appliedMs: isInjection(task.command) ? this.#injectedMs(done, fromMs) : fromMs }),
       endMs: this.#clock.monotonicMs(),
       ...(isCutShort ? endedEarly : withAnswers(done, answers)),
     });
@@ -399,11 +399,11 @@ export class StepRunner {
   }
 
   /** A step whose fault has ended with it returns no ids, and is given the first fault since `sinceMs`. */
-  #injectionOf({ faults }: Done, sinceMs: number): Pick<StepResult, 'injectedMs'> {
+  #injectedMs({ faults }: Done, sinceMs: number): number {
     const record = this.#context.faults.timeline.records.find(
       ({ fault, fromMs }) => faults?.includes(fault.id) ?? fromMs >= Math.floor(sinceMs) - 1,
     );
-    return record === undefined ? {} : { injectedMs: record.fromMs };
+    return record?.fromMs ?? sinceMs;
   }
 
   /** A sequence is spared, because it times its faults to reach a state. */
