@@ -159,6 +159,7 @@ it('of a sweep has nothing of the earlier trials of its stack', () => {
       { type: 'found', from: 25, to: 50 },
     ],
   });
+  expect(ownResultOf(stack)).toMatchObject({ faults: [own], exits: [], actionSpans: [{ bad: [] }] });
   const failedEarlier = { ...stack, checks: [judge({ ...failed, when: earlier })] };
   expect(ownResultOf(failedEarlier)).toBe(failedEarlier);
 });

@@ -52,7 +52,8 @@ describe.skipIf(whyNoTmux() !== null)('the screen of a search (needs tmux)', { t
 
     await terminal.resize(200, 60);
     await terminal.type('qq');
-    const end = await shows(terminal, /exit 130\nicanon/);
+    // When it narrows, tmux moves rows of the alternate screen into the scrollback. The next test has no resize.
+    const end = (await shows(terminal, /exit 130\nicanon/)).replace(/^[\s\S]*?(?=^before$)/m, '');
     expect(end).toMatch(new RegExp(`^before\\n[\\s\\S]*1 thing to fix:\\n1\\. ${title} `));
     expect(end).not.toMatch(/elapsed|planned\n|Running now|✗ web/);
     expect(await terminal.facts('#{alternate_on} #{cursor_flag} #{mouse_any_flag}')).toBe('0 1 0');
