@@ -99,6 +99,8 @@ export class ReadyWatch {
     /** Null if no such line is expected, or if the attempt that follows it has been taken. */
     let served = check.type === 'etcd' ? this.#untilServed(watched) : null;
     if (watched.priors !== undefined) await this.#untilReleased(watched.priors);
+    // Before the start of its container, a command could only call another server, which would end the test for a lesser reason.
+    if (check.type === 'exec') await this.#untilDue(watched);
     while (!signal.aborted) {
       const result = await this.#attempt(check, watched);
       if (result.type === 'passed') {
