@@ -1,4 +1,4 @@
-/** Sixteen configurations of clients get the same verdict from `stale-primary` as from a real promotion. Downloads their libraries. */
+/** Twenty configurations of clients get the same verdict from `stale-primary` as from a real promotion. Downloads their libraries. */
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
@@ -14,6 +14,7 @@ import { staleRelay } from '../support/stale-relay.ts';
 import { until } from '../support/until.ts';
 
 const stuck = [
+  'django-kept',
   'go-default',
   'hikari-default',
   'mysql2-connection',
@@ -22,8 +23,9 @@ const stuck = [
   'mysql2-reset',
   'sequelize-default',
   'sqlalchemy-ping',
+  'typeorm-default',
 ];
-const writerCount = 16;
+const writerCount = 20;
 /** How long the name leads to the old primary, and how long a writer may then take. */
 const [windowMs, limitMs] = [3_000, 10_000];
 const jars = ['com.zaxxer:HikariCP:6.3.0', 'com.mysql:mysql-connector-j:8.4.0', 'org.slf4j:slf4j-api:2.0.17'];
@@ -33,8 +35,8 @@ describe.skipIf(!hasMysqlServers)('a failover', { timeout: 300_000 }, () => {
   const run = execa({ cwd });
   beforeAll(async () => {
     cpSync(join(import.meta.dirname, 'mysql-failover'), cwd, { recursive: true });
-    await run`npm install --silent --prefix . mysql2@3.27.0 sequelize@6`;
-    await run`python3 -m pip install --quiet --target . SQLAlchemy~=2.0 PyMySQL[rsa]~=1.1`;
+    await run`npm install --silent --prefix . mysql2@3.27.0 sequelize@6 typeorm`;
+    await run`python3 -m pip install --quiet --target . SQLAlchemy~=2.0 PyMySQL[rsa]~=1.1 Django~=6.0`;
     for (const words of ['mod init writers', 'get github.com/go-sql-driver/mysql@v1.9.3', 'build writers.go'])
       await run`go ${words.split(' ')}`;
     for (const jar of jars) await run`mvn --quiet dependency:copy -Dartifact=${jar} -DoutputDirectory=${cwd}`;
@@ -47,6 +49,7 @@ describe.skipIf(!hasMysqlServers)('a failover', { timeout: 300_000 }, () => {
     const commands = [
       ['node', 'writers.cjs'],
       ['python3', 'writers.py'],
+      ['python3', 'django_writers.py'],
       ['./writers'],
       ['java', '-cp', '*', 'Writers.java'],
     ];

@@ -9,7 +9,8 @@ import { until } from './until.ts';
 export const flavours = ['mariadb', 'mysql'] as const;
 export type Flavour = (typeof flavours)[number];
 
-export const mysqlPrograms = join(process.env['NEWEST_SERVERS_DIR'] ?? '/var/tmp/clusterctl-ci', 'mysql/bin');
+export const mysqlPrograms =
+  process.env['MYSQL_PROGRAMS'] ?? join(process.env['NEWEST_SERVERS_DIR'] ?? '/var/tmp/clusterctl-ci', 'mysql/bin');
 export const hasMysqlServers =
   existsSync('/usr/sbin/mariadbd') && existsSync(mysqlPrograms) && process.getuid?.() === 0;
 export const clientOf = (flavour: Flavour): string =>

@@ -1,5 +1,5 @@
 /** Sends the same requests to a development server with unusual features and to its private server, and compares the responses. */
-import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -115,6 +115,33 @@ describe.skipIf(!hasServers)('a private server', { timeout: 180_000 }, () => {
     expect((await test(files, ask)).replace(ownSettings, '')).toBe(wanted.replace(ownSettings, ''));
     const archive = `${programs}/psql -XAt "$DATABASE_URL" -c 'show archive_command'`;
     expect(await test(files, archive)).not.toContain('touch');
+  });
+
+  it("lacks the library with which Postgres.app asks about logins, and has Redis 8's modules", async () => {
+    const programs = join(newest, 'postgres/bin');
+    const { cwd, run, sql, url } = await startPostgres(programs);
+    const dialog = join(cwd, 'auth_permission_dialog.so');
+    copyFileSync(join(programs, '../lib/auth_delay.so'), dialog);
+    await sql(
+      `alter role app superuser; alter system set shared_preload_libraries = 'pg_stat_statements', '${dialog}'`,
+    );
+    await run`${programs}/pg_ctl -s -w -D data -l log restart`;
+    const input = `int RedisModule_OnLoad(void **context) {
+      void (*describe)(void *, const char *, int, int);
+      ((int (*)(const char *, void *))*context)("RedisModule_SetModuleAttribs", &describe);
+      describe(context, "ReJSON", 1, 1);
+      return 0;
+    }`;
+    await execa({ cwd, input })`cc -shared -fPIC -x c -o rejson.so -`;
+    const [port = 0] = await freePorts(1);
+    const flags = ['--bind', '127.0.0.1', '--port', String(port), '--save', '', '--loadmodule', './rejson.so'];
+    const redis = execa(join(newest, 'redis/bin/redis-server'), flags, { cwd, reject: false });
+    onTestFinished(async () => void (redis.kill() && (await redis)));
+    await until(() => answers('127.0.0.1', port));
+
+    const files = { '.env': `DATABASE_URL=${url}\nREDIS_URL=redis://127.0.0.1:${port}` };
+    const ask = `${programs}/psql -XAt $DATABASE_URL -c 'show shared_preload_libraries'; redis-cli -u $REDIS_URL module list`;
+    expect(await test(files, ask)).toMatch(/^pg_stat_statements\n.*^ReJSON$.*exit 0$/ms);
   });
 
   it('has the rows of a table that a migration rewrites during the dump', async () => {

@@ -1,4 +1,5 @@
 /** Sends the same requests to a MariaDB or MySQL with unusual features and to its private server, and compares the responses. */
+import { existsSync } from 'node:fs';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Session } from '../../../src/run/isolation/servers/mysql/session.ts';
@@ -135,6 +136,21 @@ function differentialTests(flavour: Flavour): void {
     expect(await ask('SHOW DATABASES')).toMatch(/lists the database hidden.*under databases.*exit 1$/s);
     expect(await ask('SELECT * FROM hidden.notes')).toMatch(/uses the database hidden.*app lacks.*exit 1$/s);
   });
+
+  if (flavour === 'mysql')
+    it.for(['root:root', 'app:pw'])(
+      'has the components that add functions or rules, with the login %s',
+      async (login) => {
+        const names = ['validate_password', 'classic_hashing'].filter((name) =>
+          existsSync(`${mysqlPrograms}/../lib/plugin/component_${name}.so`),
+        );
+        const urns = names.map((name) => `'file://component_${name}'`).join();
+        await development.sql(`INSTALL COMPONENT ${urns}; SET GLOBAL validate_password.length = 11`);
+        onTestFinished(async () => void (await development.sql(`UNINSTALL COMPONENT ${urns}`)));
+        const ask = `${client('app', 'pw')} -e "SELECT md5('a'), @@validate_password.length"`;
+        expect(await test({ '.env': dotenv(login) }, ask)).toMatch(/^0cc175b9\w+\t11\nexit 0$/m);
+      },
+    );
 
   it('is refused if the login could miss a trigger, or if development is a replica', async () => {
     expect(await test({ '.env': dotenv('narrow:n') }, 'true')).toMatch(

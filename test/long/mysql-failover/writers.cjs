@@ -1,6 +1,7 @@
 // Each writer tries five times a second, and prints its name and `written` or `failed`. Usage: writers.cjs PORT
 const mysql = require('mysql2/promise');
 const { Sequelize } = require('sequelize');
+const { DataSource } = require('typeorm');
 
 const url = `mysql://app:pw@127.0.0.1:${process.argv[2]}/shop`;
 const insert = 'insert into orders values (1)';
@@ -74,3 +75,18 @@ for (const [name, hooks] of [
   const database = new Sequelize(url, { logging: false, hooks });
   void repeat(name, () => database.query(insert));
 }
+
+const dropping = {
+  afterQuery({ error, queryRunner }) {
+    if (error?.errno === 1290) queryRunner.databaseConnection.destroy();
+  },
+};
+
+for (const [name, subscribers] of [
+  ['typeorm-default', []],
+  ['typeorm-subscriber', [dropping]],
+])
+  void new DataSource({ type: 'mysql', url }).initialize().then((source) => {
+    source.subscribers.push(...subscribers);
+    return repeat(name, () => source.query(insert));
+  });
