@@ -8,6 +8,7 @@ import { filesOf, readPieces, readProc } from './proc.ts';
 
 /** The kernel's numbers for the states of TCP sockets. */
 const socketStates = { established: '01', connecting: '02', listening: '0A' } as const;
+const retransmissionTimer = '01:';
 /**
  * A workload leaves tens of thousands of sockets in TIME_WAIT, and no listener follows the first: Linux lists the
  * listeners first. Sandboxes that imitate it may not, but they omit those sockets.
@@ -24,6 +25,8 @@ interface InetSocket {
   readonly remote: string;
   readonly localPort: number;
   readonly remotePort: number;
+  /** Whether a segment of it is unacknowledged after a retransmission, so that it waits for the next. */
+  readonly isRetransmitting: boolean;
 }
 
 /** Returns the TCP sockets of this machine, or those that are in a state. Takes some milliseconds. */
@@ -94,9 +97,19 @@ function parseRows(rows: readonly string[], state?: string): InetSocket[] {
   return rows
     .filter((line) => state === undefined || line.includes(` ${state} `))
     .flatMap((line) => {
-      const [, local = '', remote = '', found, , , , , , inode] = line.trim().split(/\s+/);
+      const [, local = '', remote = '', found, , timer = '', retransmissions = '', , , inode] = line
+        .trim()
+        .split(/\s+/);
       if (state !== undefined && found !== state) return [];
-      return { file: `socket:[${inode}]`, remote, local, localPort: portOf(local), remotePort: portOf(remote) };
+      const isRetransmitting = timer.startsWith(retransmissionTimer) && /[^0]/.test(retransmissions);
+      return {
+        file: `socket:[${inode}]`,
+        remote,
+        local,
+        localPort: portOf(local),
+        remotePort: portOf(remote),
+        isRetransmitting,
+      };
     });
 }
 

@@ -1,7 +1,6 @@
 /** Decides how long a run goes on after its last step, so that its last faults can do their harm. Pure. */
 
 import { type Injection, isInjection, kindOf } from '../../faults/table.ts';
-import { isPartition } from '../../supervisor/observe/links.ts';
 import type { Scenario, Step } from './scenario.ts';
 
 /** A last fault without `for` is kept this much longer than a probe may be down, and at most for `holdMaxMs`. */
@@ -14,7 +13,7 @@ const holdMaxMs = 60_000;
 export const staleWindowMs = 3_000;
 /** Most clients try to connect again within the first of these times. */
 export const settleMinMs = 5_000;
-const settleMaxMs = 30_000;
+export const settleMaxMs = 30_000;
 
 export interface OpenFault {
   readonly line: number;
@@ -49,14 +48,16 @@ export function holdMs({ steps, probes }: Pick<Scenario, 'steps' | 'probes'>, ac
   return Math.min(holdMaxMs, Math.max(0, ...times));
 }
 
-/** Returns until when the application is watched after these faults. `settleMs` is what the scenario asks for. */
+/**
+ * Returns until when the application is watched after these faults. `settleMs` is what the scenario asks for. `backOffMs` is how long a
+ * client may wait after a fault before it tries again, as far as that cannot be observed.
+ */
 export function settledAtMs(
-  faults: readonly { readonly type: string; readonly fromMs: number; readonly toMs: number }[],
+  faults: readonly { readonly toMs: number; readonly backOffMs?: number }[],
   settleMs: number | null,
 ): number {
-  return faults.reduce((lastMs, { type, fromMs, toMs }) => {
-    // TCP doubles its pauses, so a connection can stay silent for as long again as it was cut.
-    const backOffMs = isPartition(type) ? Math.min(toMs - fromMs, settleMaxMs) : 0;
-    return Math.max(lastMs, toMs + (settleMs ?? Math.max(settleMinMs, backOffMs)));
-  }, 0);
+  const endsMs = faults.map(
+    ({ toMs, backOffMs = 0 }) => toMs + (settleMs ?? Math.max(settleMinMs, Math.min(backOffMs, settleMaxMs))),
+  );
+  return endsMs.reduce((lastMs, endMs) => Math.max(lastMs, endMs), 0);
 }

@@ -227,6 +227,12 @@ export class Relay {
     return this.#proxy.calls.some((call) => call.caller === caller && call.server === server);
   }
 
+  /** See `LinkProxy.retransmittingCalls`. Empty if the relay has failed. */
+  async retransmittingCalls(): Promise<readonly Call[]> {
+    const calls = await this.#proxy.ask('retransmittingCalls');
+    return calls.ok ? calls.value : [];
+  }
+
   /** Adds the relay state to each participant, and a participant for each caller outside the run. */
   async withCalls(
     processes: readonly LiveParticipant[],

@@ -35,6 +35,7 @@ export interface ProxyCommands {
   followEtcdClients(members: readonly string[]): Promise<void>;
   etcdUses(): readonly EtcdUse[];
   openCalls(): readonly Call[];
+  retransmittingCalls(): readonly Call[];
   hasContactSince(calls: readonly Call[], sinceMs: number): boolean;
   /** Adds members to the fabric, and resolves to the port and the password of its SOCKS server. */
   addMembers(members: readonly FabricMember[]): Promise<{ readonly port: number; readonly password: string }>;

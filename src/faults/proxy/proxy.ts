@@ -320,6 +320,36 @@ export class LinkProxy {
       .map(({ caller, server }) => ({ caller, server }));
   }
 
+  /**
+   * Returns the calls on which a socket still waits to retransmit what a healed cut has dropped: a handshake, data, or a close. The kernel
+   * says so for both ends of each connection, unless one is on another machine.
+   */
+  retransmittingCalls(): readonly Call[] {
+    const waiting = this.dropping === null ? [] : tcpSockets().filter(({ isRetransmitting }) => isRetransmitting);
+    if (waiting.length === 0) return [];
+    const pairs = new Set(waiting.flatMap(({ localPort: a, remotePort: b }) => [`${a} ${b}`, `${b} ${a}`]));
+    // A silenced connection stays so.
+    const waits = ({ socket, isDeaf, isMute }: Gate): boolean =>
+      'localPort' in socket && !isDeaf && !isMute && pairs.has(`${socket.localPort} ${socket.remotePort}`);
+    const ofConnections = [...this.#routes.values()].filter(({ connections }) =>
+      connections.values().some(({ gates }) => gates.some(waits)),
+    );
+    const open = new Set(
+      this.#gates().flatMap(({ socket }) => ('localPort' in socket ? `${socket.remotePort} ${socket.localPort}` : [])),
+    );
+    const called = new Set(
+      waiting.flatMap(({ localPort, remotePort }) => (open.has(`${localPort} ${remotePort}`) ? [] : remotePort)),
+    );
+    const ofHandshakes = [...this.#listeners].flatMap(([listener, call]) => {
+      const address = listener.address();
+      return typeof address === 'object' && address !== null && called.has(address.port) ? call : [];
+    });
+    const calls = [...ofConnections, ...ofHandshakes].map(
+      ({ caller, server }) => [keyOf(caller, server), { caller, server }] as const,
+    );
+    return [...new Map(calls).values()];
+  }
+
   etcdUses(): readonly EtcdUse[] {
     const readersOf = (name: string) =>
       [...this.#routes.values()].flatMap((route) => (route.caller === name ? etcdReadersOf(route) : []));

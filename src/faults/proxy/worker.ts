@@ -113,6 +113,7 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     },
     etcdUses: () => proxy.etcdUses(),
     openCalls: () => proxy.openCalls(),
+    retransmittingCalls: () => proxy.retransmittingCalls(),
     hasContactSince(calls, sinceMs) {
       ports.countDropped();
       return calls.some((call) => proxy.hasContactSince(call, sinceMs));

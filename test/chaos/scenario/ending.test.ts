@@ -17,11 +17,10 @@ it.each([
 });
 
 it.each([
-  ['pause', 20_000, null, 5_000],
-  ['partition', 1_000, null, 5_000],
-  ['partition', 20_000, null, 20_000],
-  ['partition', 90_000, null, 30_000],
-  ['partition', 20_000, 0, 0],
-])('after %s for %i ms with settle %s, the application has %i ms', (type, toMs, settleMs, expected) => {
-  expect(settledAtMs([{ type, fromMs: 0, toMs }], settleMs) - toMs).toBe(expected);
+  [0, null, 5_000],
+  [20_000, null, 20_000],
+  [90_000, null, 30_000],
+  [20_000, 0, 0],
+])('with a back-off of %i ms and settle %s, the application has %i ms', (backOffMs, settleMs, expected) => {
+  expect(settledAtMs([{ toMs: 1_000, backOffMs }], settleMs) - 1_000).toBe(expected);
 });

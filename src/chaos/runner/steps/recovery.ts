@@ -7,7 +7,7 @@ import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { isEtcd, isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import type { CheckReport } from '../../result/result.ts';
-import { settledAtMs, settleMinMs } from '../../scenario/ending.ts';
+import { settleMinMs } from '../../scenario/ending.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs, stabilityPollMs, stabilityTimeoutMs, uptimeMinMs } from '../crashes/crash-loop.ts';
@@ -15,6 +15,7 @@ import { type Crashes, type Stability, upSinceMs, type WatchedRun } from '../cra
 import { inconclusive } from '../judge.ts';
 import type { Probes } from '../probes/probes.ts';
 import type { ScenarioRequest } from '../request.ts';
+import { type SettlingContext, untilResumed, watchEndMs } from './settling.ts';
 import type { StepRunner } from './steps.ts';
 import { checkOf, hasCluster } from './wait-step.ts';
 
@@ -26,7 +27,7 @@ type RecoveryRequest = Pick<ScenarioRequest, 'scenario' | 'progress' | 'interrup
 
 interface RecoveryContext
   extends Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'interrupted' | 'until' | 'memberTrouble' | 'lostMembers'> {
-  readonly run: Pick<WatchedRun, 'supervisor' | 'observer'>;
+  readonly run: Pick<WatchedRun, 'supervisor' | 'observer'> & SettlingContext['run'];
 }
 
 export interface Watchers {
@@ -57,15 +58,30 @@ async function watchRecovery(
 ): Promise<CheckReport> {
   const { probes, steps } = watchers;
   // The time that processes take to become ready is not part of `settle`.
-  const settleLeftMs = settledAtMs(context.faults.periods, request.scenario.settleMs) - context.clock.monotonicMs();
+  const { settleMs } = request.scenario;
+  const settleLeftMs = watchEndMs(context, settleMs) - context.clock.monotonicMs();
   const report = await untilRecovered(request, context, watchers);
   if (report.outcome !== 'passed' || steps.hasStopped) return report;
-  const leftMs = request.scenario.settleMs === 0 ? 0 : Math.max(settleLeftMs, missingUptimeMs(context));
-  const isSettling = leftMs > 0 && applicationProcesses(context).length > 0;
-  if (isSettling) {
-    if (request.scenario.settleMs === null && settleLeftMs > settleMinMs)
+  const hasApplication = applicationProcesses(context).length > 0;
+  const watchedUntilMs = context.clock.monotonicMs() + settleLeftMs;
+  let awaited = '';
+  const waitForLinks = (ms: number, links: string): Promise<void> => {
+    if (awaited === '')
       request.progress.say?.(
-        `watching the application for ${durationText(leftMs)}, because TCP may stay silent for as long as the cut has lasted (settle sets this time)`,
+        `waiting until TCP retransmits what the cut has dropped on ${links} (settle sets a fixed time)`,
+      );
+    if (links !== awaited) request.progress.begin(`wait for TCP's retransmissions on ${links}`, 0);
+    awaited = links;
+    return probes.settle(ms);
+  };
+  const hasResumed = settleMs === null && hasApplication && (await untilResumed(context, waitForLinks));
+  const watchMs = Math.max(watchedUntilMs - context.clock.monotonicMs(), hasResumed ? settleMinMs : 0);
+  const leftMs = settleMs === 0 ? 0 : Math.max(watchMs, missingUptimeMs(context));
+  const isSettling = leftMs > 0 && hasApplication;
+  if (isSettling) {
+    if (settleMs === null && watchMs > settleMinMs)
+      request.progress.say?.(
+        `watching the application for ${durationText(leftMs)}, because its clients may back off for that long after the cut (settle sets this time)`,
       );
     request.progress.begin(`watch the application for another ${durationText(leftMs)}`, 0);
     await probes.settle(leftMs);
