@@ -36,7 +36,7 @@ runs:
       shell: bash
       env:
         ACTION: ${{ github.action_path }}
-      run: NODE_OPTIONS= PATH="$RUNNER_TEMP/clusterctl-node/bin:$PATH" node "$ACTION/scripts/ensure-built.mjs"
+      run: NODE_OPTIONS= PATH="$RUNNER_TEMP/clusterctl-node/bin:$PATH" node "$ACTION/scripts/ensure-built.mjs" --to-run
     - name: Run the scenarios
       shell: bash
       env:

@@ -15,7 +15,7 @@ import { existsSync } from 'node:fs';
 import { chmod, copyFile, cp, mkdir, mkdtemp, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
@@ -61,6 +61,7 @@ const late = {
   'string-width': 'string-width',
   mcp: 'src/cli/mcp/server.ts',
   ...Object.fromEntries(serverKinds.map((kind) => [`private-${kind}`, `${privateServers}/${kind}/server.ts`])),
+  compose: 'src/run/isolation/files/frameworks/compose.ts',
   'rails-config': 'src/run/isolation/files/frameworks/rails-config.ts',
   init: 'src/cli/init/set-up.ts',
   'load-dashboard': 'src/cli/load-dashboard.ts',
@@ -111,7 +112,9 @@ const loadLate = {
     onResolve({ filter: /^(?:yaml|execa)$/ }, ({ kind, path }) =>
       kind === 'entry-point' ? undefined : { path, namespace: 'late' },
     );
-    onResolve({ filter: /^\..*\.ts$/ }, ({ kind, path, resolveDir }) => {
+    // Each match is a round trip between esbuild and this process, so the filter names the files.
+    const lateNames = [dashboard, ...Object.values(late)].map((file) => basename(file).replace('.', '[.]'));
+    onResolve({ filter: new RegExp(`^[.].*/(?:${lateNames.join('|')})$`) }, ({ kind, path, resolveDir }) => {
       if (kind !== 'dynamic-import') return undefined;
       const file = join(resolveDir, path);
       if (file === join(root, dashboard)) return { path: './dashboard.mjs', external: true };
@@ -215,7 +218,8 @@ const member = await build({
   },
   plugins: [loadLate],
 });
-await writeFile(join(dist, 'index.d.ts'), await declarations());
+// `npm start` does not install the compiler.
+if (existsSync(join(root, 'node_modules', 'typescript'))) await writeFile(join(dist, 'index.d.ts'), await declarations());
 await writeFile(join(dist, 'package.json'), '{"type":"commonjs"}\n');
 const metafiles = [library, trial, screen, command, tools, member].map(({ metafile }) => metafile);
 await writeFile(join(dist, 'THIRD-PARTY-LICENSES.txt'), await licencesOf(root, metafiles));
