@@ -219,7 +219,8 @@ const member = await build({
   plugins: [loadLate],
 });
 // `npm start` does not install the compiler.
-if (existsSync(join(root, 'node_modules', 'typescript'))) await writeFile(join(dist, 'index.d.ts'), await declarations());
+if (existsSync(join(root, 'node_modules', 'typescript')))
+  await writeFile(join(dist, 'index.d.ts'), await declarations());
 await writeFile(join(dist, 'package.json'), '{"type":"commonjs"}\n');
 const metafiles = [library, trial, screen, command, tools, member].map(({ metafile }) => metafile);
 await writeFile(join(dist, 'THIRD-PARTY-LICENSES.txt'), await licencesOf(root, metafiles));

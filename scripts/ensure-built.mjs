@@ -2,7 +2,17 @@
 // dist/, each only if it is missing or older than its sources. Needs nothing but Node.
 // With --to-run, it leaves out the tools for tests and checks, which are most of the download, and so also the library's type declarations.
 import { spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -63,7 +73,9 @@ if (lacksTypes || modifiedMs(join(root, 'dist', '.built')) < sources)
 /** npm cannot install a part of the packages, so it gets a manifest with only those, beside the same lockfile. */
 function installBuildPackages() {
   const folder = join(root, 'dist.new', `install-${process.pid}`);
-  const { name, optionalDependencies, devDependencies, buildPackages } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const { name, optionalDependencies, devDependencies, buildPackages } = JSON.parse(
+    readFileSync(join(root, 'package.json'), 'utf8'),
+  );
   const needed = Object.fromEntries(buildPackages.map((one) => [one, devDependencies[one]]));
   mkdirSync(folder, { recursive: true });
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));

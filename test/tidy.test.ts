@@ -761,6 +761,7 @@ describe('the source tree', () => {
   it('every package is bundled, so that users install nothing, and none is unused', () => {
     const manifest: {
       readonly dependencies?: unknown;
+      readonly buildPackages: readonly string[];
       readonly devDependencies: Readonly<Record<string, string>>;
       readonly optionalDependencies: Readonly<Record<string, string>>;
     } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -781,6 +782,9 @@ describe('the source tree', () => {
     const declared = Object.keys({ ...manifest.devDependencies, ...manifest.optionalDependencies });
     expect(manifest.dependencies).toBeUndefined();
     expect([...packagesOf(shipped)].filter((name) => !declared.includes(name))).toEqual([]);
+    // `npm start` installs only these.
+    const ofBuild = packagesOf([...shipped, 'scripts/build.mjs']);
+    expect(new Set([...manifest.buildPackages, ...Object.keys(manifest.optionalDependencies)])).toEqual(ofBuild);
     const used = packagesOf([...allFiles, 'scripts/build.mjs']);
     const tools = ['@biomejs/biome', 'typescript', '@types/node', '@types/pg', '@types/picomatch', '@types/react'];
     expect(declared.filter((name) => !used.has(name) && !tools.includes(name))).toEqual([]);

@@ -159,6 +159,21 @@ describe.skipIf(whyNoTap !== null).concurrent(`on Linux${whyNoTap ?? ''}`, slowl
     );
   });
 
+  it('a scenario watches until TCP has retransmitted what its cut has dropped', async () => {
+    const files = {
+      Procfile: 'db: node db.cjs\nweb: node web.cjs',
+      'clusterctl.yaml': 'processes: { db: { ready: port }, web: { dependsOn: db, ready: { log: connected } } }',
+      'db.cjs': `require('net').createServer((socket) => socket.resume().on('error', () => {})).listen(process.env.PORT);`,
+      'web.cjs': `const socket = require('net').connect(process.env.CLUSTERCTL_PORT_DB, '127.0.0.1', () => console.log('connected'));
+        setInterval(() => socket.write('x'), 50);`,
+      // TCP retransmits after about 6 s, and then after 13 s.
+      's.yaml': 'cluster: { procfile: Procfile }\nsteps: [{ fault: partition --link web=db, for: 8s }]',
+    };
+    expect(await runs.open({ files }).clusterctl('chaos run s.yaml')).toMatch(
+      /TCP retransmits .* on web → db.*^passed/ms,
+    );
+  });
+
   it('a cut hits only its own server at a shared port', async () => {
     await using run = await start('on');
     for (const peer of [run.db, run.cache]) await peer('share_port', 'closed');
