@@ -162,7 +162,7 @@ describe.skipIf(whyNoTap !== null).concurrent(`on Linux${whyNoTap ?? ''}`, slowl
   it('a scenario watches until TCP has retransmitted what its cut has dropped', async () => {
     const files = {
       Procfile: 'db: node db.cjs\nweb: node web.cjs',
-      'clusterctl.yaml': 'processes: { db: { ready: port }, web: { dependsOn: db, ready: { log: connected } } }',
+      'clusterctl.yaml': 'processes: { db: { ready: port }, web: { dependsOn: [db], ready: { log: connected } } }',
       'db.cjs': `require('net').createServer((socket) => socket.resume().on('error', () => {})).listen(process.env.PORT);`,
       'web.cjs': `const socket = require('net').connect(process.env.CLUSTERCTL_PORT_DB, '127.0.0.1', () => console.log('connected'));
         setInterval(() => socket.write('x'), 50);`,
