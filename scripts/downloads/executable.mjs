@@ -38,11 +38,11 @@ export async function buildPrograms(node, work) {
 
 /** Writes the executable, and throws unless it runs a cluster. `dist` comes from `buildPrograms`. */
 export async function writeExecutable(file, { node, dist, work }) {
-  // The report of a search quotes sections of the reference.
+  // The report of a search quotes sections of the reference, and `clusterctl help` prints guides.
   const assets = [
     ...filesBelow(dist, 'dist'),
     ...filesBelow(join(root, 'examples', 'chaos'), 'examples/chaos'),
-    ...filesBelow(join(root, 'docs', 'reference'), 'docs/reference'),
+    ...['docs/reference', 'docs/guides'].flatMap((folder) => filesBelow(join(root, folder), folder)),
   ];
   const needed = assets.filter(([key]) => !leftOut.test(key));
   const terminals = filesBelow(join(root, 'node_modules', '@lydell'), 'node_modules/@lydell');

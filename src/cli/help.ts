@@ -9,21 +9,31 @@ const termLengthMax = 29;
 
 type NamedCommands = readonly (readonly [string, Command])[];
 
-/** The commands that the overview describes, by job. It only names the others, in order to fit a screen of 80 by 24. */
-const jobs = {
-  'Run processes': ['init', 'start', 'stop', 'status', 'logs', 'test'],
-  'Watch and break a cluster': ['tour', 'fault', 'wait', 'timeline', 'etcdctl'],
-  'Find bugs': ['chaos init', 'chaos explore', 'chaos run', 'chaos watch'],
-} as const;
+/**
+ * The commands that the overview describes, by job. It only names the others, in order to fit a screen of 80 by 24. `guide` is a page in
+ * docs/guides, which `clusterctl help` prints by that name.
+ */
+const jobs = [
+  { title: 'Run processes', guide: 'run-a-procfile', names: ['init', 'start', 'stop', 'status', 'logs', 'test'] },
+  { title: 'Watch and break a cluster', guide: 'watch-an-election', names: ['tour', 'fault', 'wait', 'timeline', 'etcdctl'] },
+  { title: 'Find bugs', guide: 'etcd-in-ci', names: ['chaos init', 'chaos explore', 'chaos run', 'chaos watch'] },
+] as const;
+
+export const guides: readonly string[] = jobs.map(({ guide }) => guide);
+
+/** A guide's Markdown without the targets of its links, which a terminal cannot follow. */
+export function guideText(markdown: string): string {
+  return markdown.replace(/\[([^[\]]+)\]\([^)]+\)/g, '$1');
+}
 
 /** `commands` includes subcommands, under names such as `chaos run`. */
 export function overview(commands: NamedCommands): string {
-  const described: readonly string[] = Object.values(jobs).flat();
+  const described: readonly string[] = jobs.flatMap(({ names }) => names);
   const terms = commandRows(described.flatMap((name) => commands.filter(([other]) => other === name)));
   // `[NAME|FILE]` would widen the column until summaries wrap, so only the first alternative is shown.
   const rows = rowLines(terms.map(([term, summary]) => [term.replace(/\|\w+/g, ''), summary]));
-  const sections = Object.entries(jobs).flatMap(([job, names]) => [
-    `${job}:`,
+  const sections = jobs.flatMap(({ title, guide, names }) => [
+    `${title} (guide: clusterctl help ${guide}):`,
     ...rows.slice(described.indexOf(names[0])).slice(0, names.length),
   ]);
   const others = commands.flatMap(([name]) => (described.includes(name) || name.includes(' ') ? [] : name));

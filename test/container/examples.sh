@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(mktemp -d -p /project)"
 chmod 755 .
 export CLUSTERCTL_TAP=on
-readme=/project/node_modules/clusterctl/README.md
+guide=/project/node_modules/clusterctl/docs/guides/testing.md
 
 # expect CODE PATTERN COMMAND…: requires an exit code, and a line of output that matches.
 expect() {
@@ -30,22 +30,22 @@ helpers() {
   expect 0 passed clusterctl chaos run power-failure.yaml
 }
 
-# The README's election and test.
+# The README's election, and a guide's test.
 clusters() {
   clusterctl start --members 3 --detach
   expect 0 killed clusterctl fault kill leader
   clusterctl wait --for new-leader
   expect 0 'leads in term .* in place of' clusterctl timeline
   clusterctl stop
-  sed '1,/^\/\/ leader.test.mjs/d; /^```/,$d' "$readme" > leader.test.mjs
+  sed '1,/^\/\/ leader.test.mjs/d; /^```/,$d' "$guide" > leader.test.mjs
   expect 0 'another member takes over' node --test leader.test.mjs
 }
 
-# The README's search.
+# The search of an example.
 search() {
   clusterctl chaos init --from tickets
   cd tickets
-  expect 1 'lost update when the holder of a lock stalls' sh -c "$(grep -m1 '^\$ clusterctl chaos explore ' "$readme" | cut -c3-)"
+  expect 1 'lost update when the holder of a lock stalls' clusterctl chaos explore explore.yaml
   expect 1 failed clusterctl chaos run found
   expect 0 passed env APP=fixed clusterctl chaos run found
 }

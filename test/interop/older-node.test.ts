@@ -1,5 +1,5 @@
 /** The package, installed outside the checkout, in a project that has a real Node 22 first on its PATH. */
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
@@ -35,13 +35,16 @@ describe.skipIf(!existsSync(oldestNode))('a project on Node 22 (needs OLDEST_NOD
     return cwd;
   }
 
-  it('runs the README', async () => {
+  it('runs the README, and a test with the library', async () => {
     const note =
       "require('node:fs').appendFileSync(__dirname + '/versions', process.argv[1] + ' ' + process.version + '\\n');";
-    const cwd = project({ 'version.cjs': note });
+    const guide = readFileSync(join(root, 'docs/guides/testing.md'), 'utf8');
+    const [test = ''] = /^\/\/ leader\.test\.mjs\n.*?(?=^```)/ms.exec(guide) ?? [];
+    const cwd = project({ 'version.cjs': note, 'leader.test.mjs': test });
     await shell(
       cwd,
-      `NODE_OPTIONS="--require $PWD/version.cjs" node '${root}/test/manual/run-page.mjs' '${root}/README.md'`,
+      `export NODE_OPTIONS="--require $PWD/version.cjs"
+       node '${root}/test/manual/run-page.mjs' '${root}/README.md' && node --test leader.test.mjs`,
     );
     const { stdout: versions } = await shell(cwd, 'cat versions');
     expect(versions).toMatch(/app\.mjs v22\./);

@@ -1,7 +1,10 @@
-/** `clusterctl help` and `--help` print the overview, or the help of one command. */
+/** `clusterctl help` and `--help` print the overview, the help of one command, or a guide. */
 
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { manualFolder } from '../../run/programs/programs.ts';
 import { defineCommand, listAllCommands, listCommands, loadCommand, namesIn } from '../command.ts';
-import { commandHelp, overview, sectionText } from '../help.ts';
+import { commandHelp, guides, guideText, overview, sectionText } from '../help.ts';
 import { print } from '../output.ts';
 import { variableSections } from '../variable-table.ts';
 
@@ -11,10 +14,11 @@ export const command = defineCommand({
   flags: {},
   complete: (words, _, commands) => ({
     type: 'candidates',
-    candidates: words.length > 0 ? [] : namesIn(commands).map((word) => ({ word, summary: '' })),
+    candidates: words.length > 0 ? [] : [...namesIn(commands), ...guides].map((word) => ({ word, summary: '' })),
   }),
   async run({ words: [name = '', word = ''], commands }) {
     if (name === 'variables') return print(`${variableSections.map(sectionText).join('\n\n')}\n`);
+    if (guides.includes(name)) return print(guideText(readFileSync(join(manualFolder, 'guides', `${name}.md`), 'utf8')));
     const named = await loadCommand(commands, name);
     if (named === null) return print(overview(await listAllCommands(commands)));
     const subcommands = (await named.subcommands?.()) ?? {};

@@ -8,7 +8,7 @@ import { isFull } from '../../support/sweep.ts';
 
 const quick = ['guides/goreman'];
 const slow = [
-  ...['first-cluster', 'first-project', 'init', 'scripts'].map((name) => `guides/${name}`),
+  ...['run-a-procfile', 'watch-an-election', 'first-project', 'init', 'scripts'].map((name) => `guides/${name}`),
   ...[
     'clusters',
     'dashboard',
