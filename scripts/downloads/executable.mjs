@@ -1,9 +1,9 @@
 // Puts Node, the build and the examples into one file, as a "single executable application". src/base/launch/executable runs in it.
-import { chmodSync, copyFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { build } from 'esbuild';
 import { compileHelpers } from '../helpers.mjs';
-import { fetched, root, run } from './tools.mjs';
+import { root, run } from './tools.mjs';
 
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 /** The main script is no asset. The library and the scripts that start Node are of no use in the executable. */
@@ -37,28 +37,20 @@ export async function buildPrograms(node, work) {
 }
 
 /** Writes the executable, and throws unless it runs a cluster. `dist` comes from `buildPrograms`. */
-export async function writeExecutable(file, { node, dist, work }) {
+export function writeExecutable(file, { node, dist, work }) {
   // The report of a search quotes sections of the reference, and `clusterctl help` prints guides.
   const assets = [
     ...filesBelow(dist, 'dist'),
     ...filesBelow(join(root, 'examples', 'chaos'), 'examples/chaos'),
     ...['docs/reference', 'docs/guides'].flatMap((folder) => filesBelow(join(root, folder), folder)),
   ];
-  const needed = assets.filter(([key]) => !leftOut.test(key));
   const terminals = filesBelow(join(root, 'node_modules', '@lydell'), 'node_modules/@lydell');
+  buildExecutable(file, node, work, [...assets.filter(([key]) => !leftOut.test(key)), ...terminals]);
   const trial = (...words) => run(file, words, { cwd: work, timeout: trialMs });
-  await inject(file, node, work, [...needed, ...terminals]);
   trial('test', '--members', '1', '--', 'sh', '-c', '"$0" etcdctl --endpoints=$CLUSTERCTL_ENDPOINTS put a b', file);
   writeFileSync(join(work, 'Procfile'), 'terminal: test -t 0\n');
   writeFileSync(join(work, 'clusterctl.yaml'), 'processes: { terminal: { tty: true } }\n');
-  try {
-    trial('start', '--exit-code', 'max');
-  } catch (error) {
-    // On arm64, postject can damage the table in which native code finds Node's functions (nodejs/postject#105). A terminal would then end
-    // the supervisor. Without the package, it gets an error message.
-    console.error(`dist: warning: the executable will have no terminals, because ${error.message}`);
-    await inject(file, node, work, needed);
-  }
+  trial('start', '--exit-code', 'max');
 }
 
 /** Returns pairs of an asset's key and the path of its file. */
@@ -69,10 +61,10 @@ function filesBelow(folder, prefix) {
     .map((path) => [join(prefix, relative(folder, path)), path]);
 }
 
-async function inject(file, node, work, assets) {
+function buildExecutable(file, node, work, assets) {
   const config = {
     main: 'dist/main.js',
-    output: 'sea.blob',
+    output: file,
     assets: Object.fromEntries(assets),
     disableExperimentalSEAWarning: true,
     // See src/base/launch/debugger.ts.
@@ -81,20 +73,8 @@ async function inject(file, node, work, assets) {
     execArgvExtension: 'none',
   };
   writeFileSync(join(work, 'sea.json'), JSON.stringify(config));
-  run(node, ['--experimental-sea-config', 'sea.json'], { cwd: work });
   rmSync(file, { force: true });
-  copyFileSync(node, file);
-  chmodSync(file, 0o755);
-  const isMac = process.platform === 'darwin';
-  if (isMac) run('codesign', ['--remove-signature', file]);
-  const postject = join(fetched('postject', '1.0.0-alpha.6'), 'dist', 'cli.js');
-  const flags = [
-    '--sentinel-fuse',
-    'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2',
-    '--macho-segment-name',
-    'NODE_SEA',
-  ];
-  run(node, [postject, file, 'NODE_SEA_BLOB', config.output, ...flags], { cwd: work });
+  run(node, ['--build-sea', 'sea.json'], { cwd: work });
   // macOS runs no program for arm64 without a signature. This one names no developer.
-  if (isMac) run('codesign', ['--sign', '-', file]);
+  if (process.platform === 'darwin') run('codesign', ['--force', '--sign', '-', file]);
 }

@@ -16,7 +16,7 @@ export async function layOut(work) {
   const dist = await buildPrograms(join(node, 'bin', 'node'), work);
   const executable = join(tree, 'clusterctl');
   for (const link of links.map((name) => join(tree, name))) symlinkSync(relative(dirname(link), executable), link);
-  await writeExecutable(executable, { node: join(node, 'bin', 'node'), dist, work });
+  writeExecutable(executable, { node: join(node, 'bin', 'node'), dist, work });
 
   const pages = ['README.md', 'LICENSE', 'sdk/go', ...manifest.files.filter((name) => !/^!?(?:bin|dist)\b/.test(name))];
   for (const name of pages) cpSync(join(root, name), join(tree, name), { recursive: true });

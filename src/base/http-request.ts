@@ -1,6 +1,6 @@
 /** Sends one request per connection. node:http or fetch would add an eighth to the supervisor's memory. */
 import { createConnection, isIP, type Socket } from 'node:net';
-import { type PartialAnswer, readAnswer } from './http-answer.ts';
+import { Http1Error, type Http1Listener, Http1Parser } from './http1-parser.ts';
 
 export interface RequestContent {
   readonly method: string;
@@ -29,14 +29,21 @@ export interface HttpAnswer {
   readonly body: string;
 }
 
+/** What has arrived of a response. */
+interface PartialAnswer {
+  readonly status: number;
+  /** Null while the headers are incomplete. Empty if there is no such header. It has one character for each byte. */
+  readonly location: string | null;
+  /** Null while it is incomplete. A stream of events has no end, so it counts as empty. */
+  readonly body: string | null;
+}
+
 /** As in browsers. */
 export const redirectsMax = 20;
 const redirectStatuses = [301, 302, 303, 307, 308];
-/** The allowance for headers, chunk sizes, and bytes read after the response. */
+/** The allowance for headers, and for bytes read after the response. */
 const extraBytesMax = 256 * 1024;
 const drainMs = 1_000;
-/** To avoid quadratic time, a long response is parsed only when it has doubled, or has paused for this long. */
-const quietMs = 20;
 
 /** Sends the URL's credentials. Rejects if there is no response, with the connection's error if it has one. */
 export async function httpRequest(address: string, options: HttpRequestOptions): Promise<HttpAnswer> {
@@ -50,8 +57,8 @@ export async function httpRequest(address: string, options: HttpRequestOptions):
   for (let redirects = 0; redirects <= redirectsMax; redirects++) {
     const answer = await getOnce(url, { ...options, request }, isEnough);
     const { status, location, body } = answer;
-    if (!isRedirect(answer)) return { status, body: bodyBytesMax === undefined ? '' : utf8(body) };
-    const next = new URL(utf8(location), url);
+    if (!isRedirect(answer)) return { status, body: bodyBytesMax === undefined ? '' : (body ?? '') };
+    const next = new URL(Buffer.from(location ?? '', 'latin1').toString(), url);
     if (next.origin === url.origin) {
       next.username ||= url.username;
       next.password ||= url.password;
@@ -86,34 +93,52 @@ function getOnce(
   const socket = connect(url);
   const abort = () => socket.destroy(signal.reason);
   signal.addEventListener('abort', abort);
-  let text = '';
-  let parsedBytes = 0;
-  let quiet: NodeJS.Timeout | undefined;
   return new Promise<PartialAnswer>((resolve, reject) => {
-    const read = (isClosed: boolean) => {
-      parsedBytes = text.length;
-      const answer = readAnswer(text, isClosed);
-      const bytes = Math.max(text.length - extraBytesMax, answer?.body?.length ?? 0);
-      if (bodyBytesMax === undefined ? answer === null && text.length > extraBytesMax : bytes > bodyBytesMax)
-        socket.destroy(new Error(`the response is longer than ${bodyBytesMax ?? extraBytesMax} bytes`));
-      else if (answer !== null && isEnough(answer)) resolve(answer);
-      else if (answer !== null && isClosed) reject(new Error(`truncated response from ${url.host}`));
+    let answer: PartialAnswer | null = null;
+    const body: Buffer[] = [];
+    let bodyBytes = 0;
+    const learn = (news: PartialAnswer): void => {
+      answer = news;
+      if (!isEnough(news)) return;
+      parser.close();
+      resolve(news);
     };
+    const end = (): void => {
+      if (answer !== null) learn({ ...answer, body: Buffer.concat(body).toString() });
+    };
+    const listener: Http1Listener = {
+      head({ status, headers }) {
+        const isEndless = /^text\/event-stream\b/i.test(headers.get('content-type') ?? '');
+        learn({ status, location: headers.get('location') ?? '', body: isEndless ? '' : null });
+      },
+      body(bytes, from, to) {
+        bodyBytes += to - from;
+        if (bodyBytes > (bodyBytesMax ?? 0)) throw new Error(`the response is longer than ${bodyBytesMax} bytes`);
+        body.push(bytes.subarray(from, to));
+      },
+      end,
+    };
+    const parser = new Http1Parser('response', listener, extraBytesMax);
     socket.on('data', (chunk: Buffer) => {
-      text += chunk.toString('latin1');
-      clearTimeout(quiet);
-      if (parsedBytes <= extraBytesMax || text.length >= 2 * parsedBytes) read(false);
-      else quiet = setTimeout(read, quietMs, false);
+      try {
+        parser.push(chunk);
+        if (parser.earlyStatus !== null) learn({ status: parser.earlyStatus, location: null, body: null });
+      } catch (problem) {
+        reject(problem instanceof Http1Error ? new Error(`no HTTP response from ${url.host}: ${problem.message}`) : problem);
+        socket.destroy();
+      }
     });
-    socket.on('end', () => read(true));
+    socket.on('end', () => {
+      if (parser.mayEnd) end();
+      else if (answer !== null) reject(new Error(`truncated response from ${url.host}`));
+    });
     socket.on('error', reject);
     // Node's own client uses this code for a connection that closes without a response.
     socket.on('close', () =>
-      reject(Object.assign(new Error(`no HTTP response from ${url.host}`), text === '' && { code: 'ECONNRESET' })),
+      reject(Object.assign(new Error(`no HTTP response from ${url.host}`), socket.bytesRead === 0 && { code: 'ECONNRESET' })),
     );
     socket.write(request);
   }).finally(() => {
-    clearTimeout(quiet);
     signal.removeEventListener('abort', abort);
     if (!socket.destroyed) drain(socket);
   });
@@ -145,8 +170,4 @@ function drain(socket: Socket): void {
   const timer = setTimeout(() => socket.destroy(), drainMs).unref();
   socket.unref().once('close', () => clearTimeout(timer));
   socket.removeAllListeners('data').on('data', () => socket.bytesRead > bytesMax && socket.destroy());
-}
-
-function utf8(bytes: string | null): string {
-  return Buffer.from(bytes ?? '', 'latin1').toString();
 }

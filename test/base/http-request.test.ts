@@ -2,7 +2,6 @@ import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { newAuthority } from '../../src/base/certificates/authority.ts';
-import { readAnswer } from '../../src/base/http-answer.ts';
 import { connectUnverified, httpRequest, redirectsMax } from '../../src/base/http-request.ts';
 
 const { signal } = new AbortController();
@@ -21,18 +20,23 @@ function serve(answer: (request: string) => string): Promise<string> {
 }
 
 describe('an answer', () => {
+  async function get(text: string) {
+    const address = await listen(createServer((socket) => socket.once('data', () => socket.end(text))));
+    return httpRequest(`http://${address}`, { signal, bodyBytesMax: 100 });
+  }
+
   it.each([
     'HTTP/1.1 200 OK\r\ncontent-LENGTH: 5\r\n\r\na\r\n0b',
     'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4;x=y\r\na\r\n0\r\n1\r\nb\r\n0\r\n',
     'HTTP/1.1 103 Early Hints\r\nContent-Length: 0\r\n\r\nHTTP/1.0 200\nContent-Length: 5\n\na\r\n0b',
-  ])('%j is complete with its last byte, and no sooner', (text) => {
-    expect(readAnswer(text, false)).toEqual({ status: 200, location: '', body: 'a\r\n0b' });
-    for (let end = 0; end < text.length; end++) expect(readAnswer(text.slice(0, end), true)?.body ?? null).toBeNull();
+  ])('%j is complete with its last byte, and no sooner', async (text) => {
+    expect(await get(text)).toEqual({ status: 200, body: 'a\r\n0b' });
+    for (let end = 0; end < text.length; end++)
+      await expect(get(text.slice(0, end))).rejects.toThrow(/truncated response|no HTTP response/);
   });
 
-  it('without a length ends with its connection', () => {
-    const bodies = [false, true].map((isClosed) => readAnswer('HTTP/1.0 200 OK\r\n\r\na', isClosed)?.body);
-    expect(bodies).toEqual([null, 'a']);
+  it('without a length ends with its connection', async () => {
+    expect(await get('HTTP/1.0 200 OK\r\n\r\na')).toEqual({ status: 200, body: 'a' });
   });
 });
 

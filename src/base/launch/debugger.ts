@@ -1,6 +1,9 @@
 /** Keeps SIGUSR1 from opening Node's debugger, through which every user of the machine could run code in this process. */
 
-/** Gives the debugger a multicast address, on which nothing can listen. `scripts/node.sh` has the same flag. */
+/**
+ * Gives the debugger a multicast address, on which nothing can listen. `scripts/node.sh` has the same flag. `--disable-sigusr1` would not do:
+ * it leaves the signal blocked, so that no listener gets it, and the supervisor could not forward it.
+ */
 const noAddress = '--inspect-port=[ff00::]:0';
 /** Node opens the debugger from another thread, so a signal that came before the listener may take effect this much later. */
 const lateMs = 100;

@@ -41,7 +41,7 @@ export interface FileAim {
 
 /** A pattern matches the relative path or the base name. `*` stands for any text, including slashes. */
 export function fileMatcher(pattern: string): (file: string) => boolean {
-  const parts = pattern.split(/\*+/).map((part) => part.replace(/\W/g, '\\$&'));
+  const parts = pattern.split(/\*+/).map((part) => RegExp.escape(part));
   const expression = new RegExp(`^${parts.join('.*')}$`, 's');
   return (file) => expression.test(file) || expression.test(file.slice(file.lastIndexOf('/') + 1));
 }

@@ -2,7 +2,7 @@
 import type { Timer } from '../../base/ports.ts';
 import type { Message } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
-import type { AnswerHead } from './answer-parser.ts';
+import type { Http1Head } from '../../base/http1-parser.ts';
 import { memberRemovedText, type PeerContext, requestHeaders } from './context.ts';
 import { errorText, isRefused } from './dial-error.ts';
 import { invitationHeader } from './invitations.ts';
@@ -120,7 +120,7 @@ export class StreamReader {
   }
 
   /** Returns null if the request has no rest. */
-  #answered(url: string, request: StreamRequest, head: AnswerHead): Rest | null {
+  #answered(url: string, request: StreamRequest, head: Http1Head): Rest | null {
     if (servesStreams(head.headers.get('x-server-version') ?? unsaidVersion, this.#context.serverVersion)) {
       return head.status === 200 ? this.#connected(request) : this.#refused(url, head);
     }
@@ -130,7 +130,7 @@ export class StreamReader {
     return null;
   }
 
-  #refused(url: string, head: AnswerHead): Rest {
+  #refused(url: string, head: Http1Head): Rest {
     let text = '';
     return {
       body: (bytes) => {
@@ -144,7 +144,7 @@ export class StreamReader {
     };
   }
 
-  #refusalReason({ status, headers }: AnswerHead, body: string): string {
+  #refusalReason({ status, headers }: Http1Head, body: string): string {
     const context = this.#context;
     const ids = { 'local-member-id': formatId(context.localId), 'remote-peer-id': formatId(this.#peerId) };
     switch (status) {

@@ -1,26 +1,27 @@
 /** The request for a stream, on a connection of its own. Its answer goes from the socket to the parser, past Node's streams. */
 import type { Socket } from 'node:net';
+import { type Http1Head, type Http1Listener, Http1Parser } from '../../base/http1-parser.ts';
 import type { Timer } from '../../base/ports.ts';
-import { type AnswerHead, AnswerParser } from './answer-parser.ts';
 import type { PeerContext } from './context.ts';
 import { answerTimeoutMs, dialTimeoutMs, keepAliveMs } from './limits.ts';
 import { hostHeader } from './requester.ts';
 
 export interface StreamRequestEvents {
-  head(head: AnswerHead): void;
+  head(head: Http1Head): void;
   /** If this throws StreamError or ProtoError, the request ends with that error. */
   body(bytes: Buffer): void;
   /** Called once, with null if the answer has ended in order. The connection is closed by then. */
   ended(problem: Error | null): void;
 }
 
-/** All streams of a thread read into this memory, because the parser copies what it passes on. */
+/** All streams of a thread read into this memory, because each body is copied out of it at once. */
 const readMemory = Buffer.allocUnsafeSlow(64 * 1024);
+const headBytesMax = 16 * 1024;
 
 export class StreamRequest {
   readonly #context: Pick<PeerContext, 'clock' | 'requester'>;
   readonly #events: StreamRequestEvents;
-  readonly #parser: AnswerParser;
+  readonly #parser: Http1Parser;
   #socket: Socket | null = null;
   #timer: Timer;
   #isAnswered = false;
@@ -34,11 +35,16 @@ export class StreamRequest {
   ) {
     this.#context = context;
     this.#events = events;
-    this.#parser = new AnswerParser({
+    const listener: Http1Listener = {
       head: (head) => this.#answered(head),
-      body: events.body,
+      body(bytes, start, end) {
+        const copy = Buffer.allocUnsafe(end - start);
+        bytes.copy(copy, 0, start, end);
+        events.body(copy);
+      },
       end: () => this.#end(null),
-    });
+    };
+    this.#parser = new Http1Parser('response', listener, headBytesMax);
     this.#timer = this.#limit(dialTimeoutMs);
     const fields = Object.entries({ Host: hostHeader(url), ...headers, Connection: 'close' });
     const request = `GET ${path} HTTP/1.1\r\n${fields.map(([name, value]) => `${name}: ${value}\r\n`).join('')}\r\n`;
@@ -88,7 +94,7 @@ export class StreamRequest {
     return new Error(this.#isAnswered ? 'unexpected EOF' : 'EOF');
   }
 
-  #answered(head: AnswerHead): void {
+  #answered(head: Http1Head): void {
     this.#isAnswered = true;
     if (head.status === 200) this.#timer.cancel();
     this.#events.head(head);
@@ -113,5 +119,5 @@ export class StreamRequest {
 
 /** Returns whether a parser or decoder has thrown this for malformed bytes. Anything else that they throw is a bug here. */
 export function isProtocolError(problem: unknown): problem is Error {
-  return problem instanceof Error && (problem.name === 'StreamError' || problem.name === 'ProtoError');
+  return problem instanceof Error && ['Http1Error', 'StreamError', 'ProtoError'].includes(problem.name);
 }

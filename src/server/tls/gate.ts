@@ -83,8 +83,7 @@ export class TlsGate {
       noDelay: true,
       allowHalfOpen: true,
       ALPNCallback(this: TLSSocket, { protocols }) {
-        // Node 21 to 22.4 cannot change the context, so clients are not told which authorities count.
-        if (announcing !== null && typeof this.setKeyCert === 'function') this.setKeyCert(announcing);
+        if (announcing !== null) this.setKeyCert(announcing);
         return served.find((one) => protocols.includes(one));
       },
     });

@@ -76,7 +76,7 @@ describe('the log pane in a terminal', () => {
     expect(screen.bytes).toContain(leaveSequence);
     screen.type('hello\r');
     await screen.wrote(/READ hello/);
-    const entered = enterSequence.replaceAll(/[[\]?]/g, '\\$&');
+    const entered = RegExp.escape(enterSequence);
     screen.type('\x03');
     await screen.wrote(new RegExp(`${entered}[\\s\\S]*${entered}`));
     screen.type('g');

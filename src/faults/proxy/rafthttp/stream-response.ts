@@ -2,21 +2,27 @@
  * The response to a request for a stream: a head, then Raft messages in HTTP chunks until the connection ends. The chunks are cut again
  * along whole messages, so that a message can be left out. Anything that is not such a response passes unchanged. Pure.
  */
+import { Http1Error, Http1Parser } from '../../../base/http1-parser.ts';
 import { type Framed, RaftFrames, type StreamType } from './raft-frames.ts';
-import { chunkSize, headBytesMax } from './request-sniffer.ts';
+import { headBytesMax } from './request-sniffer.ts';
 
-const headEnd = Buffer.from('\r\n\r\n');
 const lineEnd = Buffer.from('\r\n');
-const chunkLineBytesMax = 1_024;
-
-type Expected =
-  { readonly type: 'head' | 'chunkLine' | 'chunkEnd' | 'opaque' } | { readonly type: 'chunk'; left: number };
 
 export class StreamResponse {
   readonly #frames: RaftFrames;
-  #expected: Expected = { type: 'head' };
-  /** The beginning of a head or a line that has not ended, and has not been passed on. */
-  #pending: Buffer = Buffer.alloc(0);
+  /** It is closed at anything that is not a chunk of the stream. */
+  readonly #parser: Http1Parser = new Http1Parser(
+    'response',
+    {
+      head: ({ status }) => {
+ if (status !== 200 || this.#parser.expected !== 'size') this.#parser.close();
+},
+      end: () => this.#parser.close(),
+    },
+    headBytesMax,
+  );
+  /** The beginning of a head or of a chunk's size line, which has not been passed on. */
+  readonly #pending: Buffer[] = [];
 
   constructor(type: StreamType) {
     this.#frames = new RaftFrames(type);
@@ -28,28 +34,25 @@ export class StreamResponse {
     const out: Buffer[] = [];
     const payload: Buffer[] = [];
     let [passed, lost, broken] = [0, 0, false];
-    let rest = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
-    this.#pending = Buffer.alloc(0);
-    while (rest.length > 0 && !broken) {
-      const expected = this.#expected;
-      if (expected.type === 'chunk') {
-        const bytes = rest.subarray(0, expected.left);
+    for (let at = 0; at < chunk.length && !broken;) {
+      const part = this.#parser.expected;
+      const bytes = chunk.subarray(at, this.#step(chunk, at));
+      at += bytes.length;
+      const next = this.#parser.expected;
+      if (part === 'chunk') {
         const framed = this.#frames.push(bytes, lose);
         payload.push(...framed.bytes);
         passed += framed.passed;
         lost += framed.lost;
         broken = framed.broken;
-        expected.left -= bytes.length;
-        if (expected.left === 0) this.#expected = { type: 'chunkEnd' };
-        rest = rest.subarray(bytes.length);
-        continue;
-      }
-      const taken = this.#takeFraming(rest, payload, out);
-      if (taken === 0) {
-        this.#pending = rest;
-        break;
-      }
-      rest = rest.subarray(taken);
+      } else if (next === 'nothing') {
+        // What was kept back goes first, and the rest passes unchanged.
+        payload.push(this.#frames.end());
+        closeChunk(payload, out);
+        out.push(...this.#pending.splice(0), bytes);
+      } else if (next === 'chunk') this.#pending.length = 0;
+      else if (part === 'head' && next !== 'head') out.push(...this.#pending.splice(0), bytes);
+      else if (part !== 'chunkEnd') this.#pending.push(bytes);
     }
     // Members nearly always send whole messages in whole chunks, which need not be put together again.
     if (isWhole && lost === 0 && !broken && this.#isBetweenChunks) return { bytes: [chunk], passed, lost, broken };
@@ -58,13 +61,13 @@ export class StreamResponse {
   }
 
   get #isBetweenChunks(): boolean {
-    return this.#expected.type === 'chunkLine' && this.#pending.length === 0 && this.#frames.isBetween;
+    return this.#parser.expected === 'size' && this.#pending.length === 0 && this.#frames.isBetween;
   }
 
   /** Returns a chunk that only says that the link is alive, to go between the others. Null while there can be none. */
   linkHeartbeat(): readonly Buffer[] | null {
-    const { type } = this.#expected;
-    const frame = type === 'head' || type === 'opaque' ? null : this.#frames.linkHeartbeat();
+    const { expected } = this.#parser;
+    const frame = expected === 'head' || expected === 'nothing' ? null : this.#frames.linkHeartbeat();
     if (frame === null) return null;
     const out: Buffer[] = [];
     closeChunk([frame], out);
@@ -75,58 +78,17 @@ export class StreamResponse {
   end(): Buffer {
     const out: Buffer[] = [];
     closeChunk([this.#frames.end()], out);
-    out.push(this.#pending);
-    this.#pending = Buffer.alloc(0);
-    return Buffer.concat(out);
+    return Buffer.concat([...out, ...this.#pending.splice(0)]);
   }
 
-  /** Takes what is outside of chunks. Returns its length, or 0 if more bytes must come first. */
-  #takeFraming(rest: Buffer, payload: Buffer[], out: Buffer[]): number {
-    switch (this.#expected.type) {
-      case 'head':
-        return this.#takeHead(rest, out);
-      case 'chunkEnd':
-        if (rest.length < lineEnd.length) return 0;
-        this.#expected = { type: 'chunkLine' };
-        return lineEnd.length;
-      case 'chunkLine':
-        return this.#takeChunkLine(rest, payload, out);
-      default:
-        out.push(rest);
-        return rest.length;
+  #step(chunk: Buffer, at: number): number {
+    try {
+      return this.#parser.step(chunk, at, chunk.length);
+    } catch (problem) {
+      if (!(problem instanceof Http1Error)) throw problem;
+      this.#parser.close();
+      return chunk.length;
     }
-  }
-
-  #takeHead(rest: Buffer, out: Buffer[]): number {
-    const end = rest.indexOf(headEnd);
-    if (end < 0 && rest.length <= headBytesMax) return 0;
-    const head = rest.toString('latin1', 0, Math.max(end, 0));
-    const isStream = /^HTTP\/1\.1 200 /.test(head) && /\r\nTransfer-Encoding:[ \t]*chunked[ \t]*(?:\r\n|$)/i.test(head);
-    if (!isStream) return this.#giveUp(rest, out);
-    const length = end + headEnd.length;
-    out.push(rest.subarray(0, length));
-    this.#expected = { type: 'chunkLine' };
-    return length;
-  }
-
-  #takeChunkLine(rest: Buffer, payload: Buffer[], out: Buffer[]): number {
-    const end = rest.indexOf(lineEnd);
-    if (end < 0 && rest.length <= chunkLineBytesMax) return 0;
-    const size = chunkSize(rest.toString('latin1', 0, Math.max(end, 0)));
-    if (size === null || size === 0) {
-      // This is the last chunk, or not a chunk at all. What was kept back goes first, and the rest passes unchanged.
-      payload.push(this.#frames.end());
-      closeChunk(payload, out);
-      return this.#giveUp(rest, out);
-    }
-    this.#expected = { type: 'chunk', left: size };
-    return end + lineEnd.length;
-  }
-
-  #giveUp(rest: Buffer, out: Buffer[]): number {
-    this.#expected = { type: 'opaque' };
-    out.push(rest);
-    return rest.length;
   }
 }
 

@@ -42,7 +42,7 @@ export function rightsOn(statements: readonly string[], database: string | null)
 
 function matches(pattern: string, text: string): boolean {
   const source = pattern.replace(/\\?./gs, (part) =>
-    part === '%' ? '.*' : part === '_' ? '.' : part.slice(-1).replace(/[^\w]/, '\\$&'),
+    part === '%' ? '.*' : part === '_' ? '.' : RegExp.escape(part.slice(-1)),
   );
   return new RegExp(`^${source}$`, 's').test(text);
 }

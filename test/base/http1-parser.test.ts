@@ -1,15 +1,19 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { AnswerParser } from '../../../src/server/peer/answer-parser.ts';
+import { type Http1Listener, Http1Parser } from '../../src/base/http1-parser.ts';
 
 /** Parses a text in pieces of these sizes, in turn. The memory of each piece is overwritten afterwards, as a socket does it. */
 function parse(text: string, sizes: readonly number[] = [text.length]) {
   const seen = { status: 0, version: '', bodies: [] as Buffer[], ends: 0 };
-  const parser = new AnswerParser({
+  const listener: Http1Listener = {
     head: ({ status, headers }) => Object.assign(seen, { status, version: headers.get('x-server-version') ?? '' }),
-    body: (bytes) => seen.bodies.push(bytes),
-    end: () => seen.ends++,
-  });
+    body: (bytes, start, end) => seen.bodies.push(Buffer.from(bytes.subarray(start, end))),
+    end() {
+      seen.ends++;
+      parser.close();
+    },
+  };
+  const parser = new Http1Parser('response', listener, 16_384);
   const memory = Buffer.alloc(text.length + 8);
   for (let at = 0, i = 0; at < text.length; i++) {
     const length = memory.write(text.slice(at, at + (sizes[i % sizes.length] ?? 1)), 'latin1');
@@ -24,7 +28,7 @@ function parse(text: string, sizes: readonly number[] = [text.length]) {
 const chunked = 'HTTP/1.1 200 OK\r\nX-Server-Version: 3.6.5\r\nTransfer-Encoding: chunked\r\n\r\n';
 const sizes = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 });
 
-describe('the answer to a request for a stream', () => {
+describe('a response', () => {
   it('has the same body however its chunks are written and cut', async () => {
     const data = fc.string({ unit: fc.constantFrom('a', '0', '\r', '\n', 'ÿ'), minLength: 1, maxLength: 300 });
     const chunk = fc.record({ data, zeros: fc.nat(7), isUpper: fc.boolean(), rest: fc.constantFrom('', ';a=b', ' ') });
@@ -57,6 +61,7 @@ describe('the answer to a request for a stream', () => {
     ['a'.repeat(20_000), 'too many headers'],
     [`${chunked}\r\n`, 'invalid byte in chunk length'],
     [`${chunked}${'f'.repeat(16)}\r\n`, 'invalid byte in chunk length'],
+    [`${chunked}1;${'x'.repeat(20_000)}`, 'chunk line too long'],
     [`${chunked}1\r\nab\r\n`, 'malformed chunked encoding'],
   ])('is refused if it is none: %#', (text, error) => {
     expect(() => parse(text)).toThrow(error);
