@@ -124,7 +124,9 @@ function getOnce(
         parser.push(chunk);
         if (parser.earlyStatus !== null) learn({ status: parser.earlyStatus, location: null, body: null });
       } catch (problem) {
-        reject(problem instanceof Http1Error ? new Error(`no HTTP response from ${url.host}: ${problem.message}`) : problem);
+        reject(
+          problem instanceof Http1Error ? new Error(`no HTTP response from ${url.host}: ${problem.message}`) : problem,
+        );
         socket.destroy();
       }
     });
@@ -135,7 +137,9 @@ function getOnce(
     socket.on('error', reject);
     // Node's own client uses this code for a connection that closes without a response.
     socket.on('close', () =>
-      reject(Object.assign(new Error(`no HTTP response from ${url.host}`), socket.bytesRead === 0 && { code: 'ECONNRESET' })),
+      reject(
+        Object.assign(new Error(`no HTTP response from ${url.host}`), socket.bytesRead === 0 && { code: 'ECONNRESET' }),
+      ),
     );
     socket.write(request);
   }).finally(() => {

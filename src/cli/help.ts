@@ -15,7 +15,11 @@ type NamedCommands = readonly (readonly [string, Command])[];
  */
 const jobs = [
   { title: 'Run processes', guide: 'run-a-procfile', names: ['init', 'start', 'stop', 'status', 'logs', 'test'] },
-  { title: 'Watch and break a cluster', guide: 'watch-an-election', names: ['tour', 'fault', 'wait', 'timeline', 'etcdctl'] },
+  {
+    title: 'Watch and break a cluster',
+    guide: 'watch-an-election',
+    names: ['tour', 'fault', 'wait', 'timeline', 'etcdctl'],
+  },
   { title: 'Find bugs', guide: 'etcd-in-ci', names: ['chaos init', 'chaos explore', 'chaos run', 'chaos watch'] },
 ] as const;
 

@@ -352,9 +352,7 @@ export class Frame {
   }
 
   #surface(name: string): Surface {
-    const surface = this.#surfaces.get(name) ?? new Surface();
-    this.#surfaces.set(name, surface);
-    return surface;
+    return this.#surfaces.getOrInsertComputed(name, () => new Surface());
   }
 }
 

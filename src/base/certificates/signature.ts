@@ -86,8 +86,7 @@ function idIn(elements: Elements): string {
 function isSigned({ signed, signature }: Certificate, by: PublicKey, { digest, isPss }: Algorithm): boolean {
   const padding = isPss && { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST };
   try {
-    const key = imported.get(by) ?? createPublicKey({ key: by.der, format: 'der', type: 'spki' });
-    imported.set(by, key);
+    const key = imported.getOrInsertComputed(by, () => createPublicKey({ key: by.der, format: 'der', type: 'spki' }));
     return verify(digest, signed, { key, ...padding }, signature);
   } catch {
     return false; // OpenSSL cannot use the key

@@ -57,9 +57,7 @@ export function systemAuthorities(...more: readonly string[]): Authorities {
   // They are so many that each is parsed only when it is needed.
   const parsed = new Map<Buffer, Certificate[]>();
   const parse = (der: Buffer): Certificate[] => {
-    const certificates = parsed.get(der) ?? readIfPossible(() => [certificateIn(der)]);
-    parsed.set(der, certificates);
-    return certificates;
+    return parsed.getOrInsertComputed(der, () => readIfPossible(() => [certificateIn(der)]));
   };
   return (subject) => all.filter((der) => der.includes(subject)).flatMap(parse);
 }

@@ -102,12 +102,7 @@ export class LoadMeter {
     }
     this.#first = Math.min(this.#first, at);
     this.#last = Math.max(this.#last, at);
-    let counts = this.#buckets.get(at);
-    if (counts === undefined) {
-      counts = newCounts();
-      this.#buckets.set(at, counts);
-    }
-    return counts;
+    return this.#buckets.getOrInsertComputed(at, newCounts);
   }
 
   /** Joins each two buckets to one. */

@@ -24,7 +24,7 @@ const perSecondDefault = 100;
 export function workloadPlanOf(load: RawWorkload, expect: RawExpect): WorkloadPlan {
   const { workload } = load;
   const requests = requestsOf(load);
-  const hasKeys = [...requests.values()].every(mentionsKey);
+  const hasKeys = requests.values().every(mentionsKey);
   const defaults = operationsOf[workload].filter((type) => type !== 'remove');
   return {
     workload,
@@ -99,7 +99,7 @@ function* operationComplaints(workload: Workload, given: readonly string[], key:
 function* requestComplaints(load: RawWorkload): Generator<Complaint> {
   const { workload } = load;
   const requests = requestsOf(load);
-  const hasKeys = (load.keys ?? 1) > 1 || [...requests.values()].some(mentionsKey);
+  const hasKeys = (load.keys ?? 1) > 1 || requests.values().some(mentionsKey);
   for (const [type, template] of requests) {
     const path = ['load', 'http', type];
     const needed = [

@@ -51,9 +51,7 @@ export class Causes {
   readonly #fixes = new Map<string, SharedFix>();
 
   sharedFix(id: string): SharedFix {
-    const fix = this.#fixes.get(id) ?? {};
-    this.#fixes.set(id, fix);
-    return fix;
+    return this.#fixes.getOrInsertComputed(id, () => ({}));
   }
 
   of(failed: Failed, phase: Phase): Cause {

@@ -18,7 +18,8 @@ export const command = defineCommand({
   }),
   async run({ words: [name = '', word = ''], commands }) {
     if (name === 'variables') return print(`${variableSections.map(sectionText).join('\n\n')}\n`);
-    if (guides.includes(name)) return print(guideText(readFileSync(join(manualFolder, 'guides', `${name}.md`), 'utf8')));
+    if (guides.includes(name))
+      return print(guideText(readFileSync(join(manualFolder, 'guides', `${name}.md`), 'utf8')));
     const named = await loadCommand(commands, name);
     if (named === null) return print(overview(await listAllCommands(commands)));
     const subcommands = (await named.subcommands?.()) ?? {};

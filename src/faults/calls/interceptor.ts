@@ -158,14 +158,13 @@ export class CallInterceptor {
   #count(mark: Exclude<Mark, { type: 'handshake' }>): CallRule | null {
     const { call, type } = mark;
     const label = this.#hooks.ledger.hideCredentials(call.label);
-    const record = this.#records.get(call) ?? {
+    const record = this.#records.getOrInsertComputed(call, () => ({
       ...call,
       ...this.#ends,
       label,
       previous: this.#previous,
       responseBytes: null,
-    };
-    this.#records.set(call, record);
+    }));
     if (type === 'response') record.responseBytes = mark.bytes;
     else if (!call.isMessage) this.#previous = label;
     const rule = this.#hooks.ledger.count(record, type);

@@ -83,14 +83,14 @@ export class CallLedger {
   /** Whether the calls on this link have to be decoded. Hot path: called for every chunk. */
   isCounted(caller: string, server: string): boolean {
     if (this.#trace !== null) return true;
-    return this.#counters.size > 0 && [...this.#counters.values()].some(({ rule }) => isOnLink(rule, caller, server));
+    return this.#counters.size > 0 && this.#counters.values().some(({ rule }) => isOnLink(rule, caller, server));
   }
 
   /** Whether a rule may replace a response on this link. */
   replacesResponses(caller: string, server: string): boolean {
-    return [...this.#counters.values()].some(
-      ({ rule }) => rule.effect.type === 'status-after' && isOnLink(rule, caller, server),
-    );
+    return this.#counters
+      .values()
+      .some(({ rule }) => rule.effect.type === 'status-after' && isOnLink(rule, caller, server));
   }
 
   /** Returns the previous trace. From now on, all links are counted. */

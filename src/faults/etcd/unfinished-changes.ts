@@ -253,8 +253,7 @@ async function reviveIfPeersAreStuck(name: string, finishing: Finishing): Promis
     return;
   }
 
-  const sinceMs = campaignsSinceMs.get(name) ?? performance.now();
-  campaignsSinceMs.set(name, sinceMs);
+  const sinceMs = campaignsSinceMs.getOrInsertComputed(name, () => performance.now());
   if (performance.now() - sinceMs >= electionMs) await revive(name, finishing);
 }
 

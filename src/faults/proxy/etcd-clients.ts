@@ -11,8 +11,7 @@ export class EtcdClients {
   /** Returns undefined unless the connection is from a client to a member. */
   readerFor(caller: string, server: string): EtcdUseReader | undefined {
     if (!this.members.has(server) || this.members.has(caller)) return undefined;
-    const client = this.#clients.get(caller) ?? new EtcdClientState(() => performance.now());
-    this.#clients.set(caller, client);
+    const client = this.#clients.getOrInsertComputed(caller, () => new EtcdClientState(() => performance.now()));
     return new EtcdUseReader(client, server);
   }
 

@@ -426,9 +426,12 @@ export class LinkProxy {
   }
 
   #counterOf(link: Link): Counter {
-    const counter = this.#counters.get(keyOf(link.from, link.to)) ?? { ...link, passed: 0, hit: 0, released: 0 };
-    this.#counters.set(keyOf(link.from, link.to), counter);
-    return counter;
+    return this.#counters.getOrInsertComputed(keyOf(link.from, link.to), () => ({
+      ...link,
+      passed: 0,
+      hit: 0,
+      released: 0,
+    }));
   }
 
   #routeOf(call: Call): Route {

@@ -73,7 +73,7 @@ export class SocksServer {
 
   #serve(client: Socket, { username, password, host, port, rest }: SocksRequest): void {
     client.unshift(rest);
-    const member = [...this.#members.values()].find((candidate) => candidate.host === host && candidate.port === port);
+    const member = this.#members.values().find((candidate) => candidate.host === host && candidate.port === port);
     if (password !== this.#password) hangUp(client, socksAnswer(socksReply.connectionRefused));
     else if (member !== undefined)
       this.#admit(client, { caller: username, server: member.name, isOnFabric: true }, port);

@@ -177,8 +177,7 @@ export class SourceFiles implements RunFiles {
   async current(specs: readonly ProcessSpec[], rereading: Rereading): Promise<Result<readonly ProcessSpec[], string>> {
     // The files of a test or a scenario count as they were at its start.
     if (this.#options.isIsolated) return ok([]);
-    const renewing = this.#renewals.get(rereading) ?? this.#renewPipes();
-    this.#renewals.set(rereading, renewing);
+    const renewing = this.#renewals.getOrInsertComputed(rereading, () => this.#renewPipes());
     const renewal = await renewing;
     if (!renewal.ok) return renewal;
     const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);

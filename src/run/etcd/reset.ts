@@ -201,8 +201,7 @@ export class Resets {
   async #startOnce(process: SupervisedProcess, { starts }: Attempt): Promise<void> {
     const { supervisor } = this.#run;
     const names = [supervisor.nameOfOnly(process.spec.name)];
-    const started = starts.get(process) ?? supervisor.execute({ command: 'start', names });
-    starts.set(process, started);
+    const started = starts.getOrInsertComputed(process, () => supervisor.execute({ command: 'start', names }));
     orThrow(await started);
   }
 

@@ -85,7 +85,7 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, rep
       }
     },
     error() {
-      const error = openError ?? [...writers.values()].find((writer) => writer.error !== undefined)?.error;
+      const error = openError ?? writers.values().find((writer) => writer.error !== undefined)?.error;
       return error === undefined ? undefined : messageOf(error);
     },
     reconcile() {

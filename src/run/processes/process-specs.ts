@@ -257,7 +257,7 @@ async function processSpec(
   const member = cluster?.members.find((candidate) => candidate.name === spec.name);
   const dataDir = memberDataDir(stateDir, spec.name);
   const isEtcd = programOf(spec.command) === 'etcd';
-  const hasTls = [...clusters.values()].some(({ peers }) => peers.scheme === 'https');
+  const hasTls = clusters.values().some(({ peers }) => peers.scheme === 'https');
   const etcd = etcds.of(spec.name);
   const adminSocket = participant.etcd?.isBundled && admin !== null ? admin.socketOf(spec.name) : null;
   const stopEarlyFile = admin === null ? undefined : `${admin.socketOf(spec.name)}.stop-early`;

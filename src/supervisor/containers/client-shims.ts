@@ -44,11 +44,10 @@ export class ClientShims {
 
   /** Returns the shim for the process with this tag. Null if the process's PATH has no `docker`, or the temporary folder is unusable. */
   for(tag: string, path: string): ClientShim | null {
-    const found = this.#found.get(path) ?? {
+    const found = this.#found.getOrInsertComputed(path, () => ({
       client: findOnPath('docker', withoutShims(path)),
       compose: findOnPath('docker-compose', withoutShims(path)),
-    };
-    this.#found.set(path, found);
+    }));
     if (found.client === null) return null;
     if (this.#folder === undefined) this.#folder = tryOr(() => this.#create(), null);
     if (this.#folder === null) return null;

@@ -59,8 +59,7 @@ export class ComposeTurns {
   }
 
   #take(subject: string, closed: Promise<void>): Turn {
-    const queue = this.#queues.get(subject) ?? new SerialQueue();
-    this.#queues.set(subject, queue);
+    const queue = this.#queues.getOrInsertComputed(subject, () => new SerialQueue());
     const begun = Promise.withResolvers<void>();
     const ended = Promise.withResolvers<void>();
     let limit: NodeJS.Timeout | null = null;

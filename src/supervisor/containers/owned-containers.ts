@@ -406,9 +406,7 @@ export class OwnedContainers {
   }
 
   #queueOf(id: string): SerialQueue {
-    const queue = this.#queues.get(id) ?? new SerialQueue();
-    this.#queues.set(id, queue);
-    return queue;
+    return this.#queues.getOrInsertComputed(id, () => new SerialQueue());
   }
 
   #change(apply: (container: Container) => Promise<Result<void, string>>): void {

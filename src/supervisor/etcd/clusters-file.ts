@@ -49,7 +49,7 @@ export class ClusterStore {
   }
 
   get hasTls(): boolean {
-    return [...this.#own.values()].some(({ peers }) => peers.scheme === 'https');
+    return this.#own.values().some(({ peers }) => peers.scheme === 'https');
   }
 
   /** Whether the run has clusters, and their file is gone. */

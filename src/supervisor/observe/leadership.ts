@@ -192,7 +192,7 @@ export function stepLeadership(state: Leadership, input: LeadershipInput): Leade
 function afterRestore(state: Leadership): Leadership {
   const { restore, down } = state;
   if (restore === undefined || !restore.targets.every((name) => down.has(name))) return state;
-  const isOther = ({ members }: Cluster) => ![...members.values()].some((one) => restore.targets.includes(one.process));
+  const isOther = ({ members }: Cluster) => !members.values().some((one) => restore.targets.includes(one.process));
   return { ...state, restore: undefined, clusters: new Map([...state.clusters].filter(([, one]) => isOther(one))) };
 }
 
@@ -211,7 +211,7 @@ function onIdentity(before: Leadership, input: Extract<LeadershipInput, { type: 
   const state = withIdentity(identified(before, input.process), input);
   const cluster = state.clusters.get(input.cluster) ?? unknownCluster;
   // Others may have named this member as their leader before its name was known.
-  const follower = [...cluster.members.values()].find((one) => one.alive && one.leader === input.member);
+  const follower = cluster.members.values().find((one) => one.alive && one.leader === input.member);
   if (follower === undefined || follower.term <= cluster.term) return { state, events: [] };
   const led = follow(state, cluster, { cluster: input.cluster, atMs: follower.atMs }, follower);
   return { state: { ...state, clusters: new Map(state.clusters).set(input.cluster, led.cluster) }, events: led.events };
@@ -260,7 +260,7 @@ function hasTimedOut(before: Cluster, members: Cluster['members']): boolean {
   if (before.lostMs !== null) return before.isNoticedLate;
   const candidates = [...members.values()].filter(({ alive, role }) => alive && isCampaign(role));
   const isWaiting = candidates.some(({ role, atMs }) => role === 'pre-candidate' && atMs > before.sinceMs + newsMs);
-  const isElecting = candidates.length > 0 || [...members.values()].some(({ term }) => term > before.term);
+  const isElecting = candidates.length > 0 || members.values().some(({ term }) => term > before.term);
   return isWaiting || (before.isNoticedLate && isElecting);
 }
 
@@ -347,9 +347,7 @@ function lose(
  */
 function leadsFromOutside({ members, term, sinceMs }: Cluster, leader: string, exitMs: number): boolean {
   const wasElectedLater = sinceMs > exitMs + lateReportMs && (members.get(leader)?.term ?? 0) < term;
-  return (
-    wasElectedLater && [...members.values()].some((one) => one.alive && one.term === term && one.leader === leader)
-  );
+  return wasElectedLater && members.values().some((one) => one.alive && one.term === term && one.leader === leader);
 }
 
 function stateAfter(claim: Claim, old: MemberState | undefined): MemberState {
@@ -426,7 +424,7 @@ function withoutClaims(state: Leadership, process: string): Leadership {
 
 /** Whether no member has heard of the term on record. All of them have then started with new data. */
 function hasNewData({ members, term }: Cluster): boolean {
-  return [...members.values()].every((one) => one.term < term);
+  return members.values().every((one) => one.term < term);
 }
 
 /** Whether the leader itself says that it does not lead, or a majority has turned away from it. */

@@ -70,14 +70,16 @@ export class UsageMeter {
   }
 
   get hasPausedProcess(): boolean {
-    return [...this.#samples.values()].some(({ usage }) => usage.paused);
+    return this.#samples.values().some(({ usage }) => usage.paused);
   }
 
   /** Whether a process that was paused at the last measurement has resumed or exited. */
   hasResumedProcess(): boolean {
-    return [...this.#samples.values()].some(
-      ({ usage }) => usage.paused && usage.stopped !== null && system.status(usage.stopped)?.isSuspended !== true,
-    );
+    return this.#samples
+      .values()
+      .some(
+        ({ usage }) => usage.paused && usage.stopped !== null && system.status(usage.stopped)?.isSuspended !== true,
+      );
   }
 
   #sample(table: ProcessTable, { name, pid, isSuspendedByRun, member }: Measured): void {
@@ -138,5 +140,5 @@ function stoppedIn(tree: TreeUsage['tree'], member: Measured['member']): number 
   if (last === null || member === undefined || suspended.length === tree.size) return last;
   const server = member.port === null ? null : (system.portHolder(member.port)?.pid ?? null);
   if (server !== null && tree.has(server)) return suspended.includes(server) ? server : null;
-  return [...tree.values()].every(({ isSuspended, hasChildren }) => isSuspended || hasChildren) ? last : null;
+  return tree.values().every(({ isSuspended, hasChildren }) => isSuspended || hasChildren) ? last : null;
 }

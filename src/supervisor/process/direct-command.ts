@@ -84,9 +84,7 @@ const searched = new Map<string, boolean>();
 /** Like `isProgram`, for a search of the PATH. The processes that start in one turn of the event loop share the result. */
 export function isProgramInThisTurn(file: string): boolean {
   if (searched.size === 0) setImmediate(() => searched.clear()).unref();
-  const found = searched.get(file) ?? (existsSync(file) && isProgram(file));
-  searched.set(file, found);
-  return found;
+  return searched.getOrInsertComputed(file, () => existsSync(file) && isProgram(file));
 }
 
 export function isProgram(file: string): boolean {

@@ -43,9 +43,7 @@ export function sharedTable(): EnvironmentTable {
   const listings = new Map<string | undefined, readonly number[]>();
   return {
     ids(since) {
-      const ids = listings.get(since?.join()) ?? table().ids(since);
-      listings.set(since?.join(), ids);
-      return ids;
+      return listings.getOrInsertComputed(since?.join(), () => table().ids(since));
     },
     status: remembered((pid: number) => table().status(pid)),
     environment: remembered((pid: number) => table().environment(pid)),
@@ -55,8 +53,7 @@ export function sharedTable(): EnvironmentTable {
 function remembered<Key, Value>(read: (key: Key) => Value): (key: Key) => Value {
   const known = new Map<Key, { readonly value: Value }>();
   return (key) => {
-    const entry = known.get(key) ?? { value: read(key) };
-    known.set(key, entry);
+    const entry = known.getOrInsertComputed(key, () => ({ value: read(key) }));
     return entry.value;
   };
 }

@@ -90,7 +90,7 @@ function* lineDifferences(
   readings: Readings,
 ): Generator<Difference> {
   const isOursLost = line.type === 'pair' && entry === null;
-  const isDuplicate = isOursLost || [...readings.values()].some(({ lines }) => lines[line.line - 1]?.type === 'lost');
+  const isDuplicate = isOursLost || readings.values().some(({ lines }) => lines[line.line - 1]?.type === 'lost');
   const { column, code, hint } = isContinued ? continuedLine : causeOf(line, raw, isDuplicate);
   const groups = new Map<string, Tool[]>();
   for (const [tool, { lines }] of readings) {

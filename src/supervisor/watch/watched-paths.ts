@@ -157,8 +157,7 @@ export class WatchedPaths {
 
     // The link counts, so the folders that it shares with its target are not a reason to ignore the target.
     while (within(shared, target) === null) shared = dirname(shared);
-    const whole = this.#wholeFolders.get(shared) ?? globOf(shared, '.');
-    this.#wholeFolders.set(shared, whole);
+    const whole = this.#wholeFolders.getOrInsertComputed(shared, () => globOf(shared, '.'));
     return this.#admits(whole, target, false) && !this.#isUnwanted(target);
   }
 
@@ -204,8 +203,7 @@ export class WatchedPaths {
   }
 
   #isOpen(glob: Glob, folder: string): boolean {
-    const known = this.#folders.get(glob) ?? new Map<string, boolean>();
-    this.#folders.set(glob, known);
+    const known = this.#folders.getOrInsertComputed(glob, () => new Map<string, boolean>());
     const isOpen =
       known.get(folder) ??
       (folder === glob.base ||

@@ -101,8 +101,7 @@ export class LineLayout {
       this.#keptCount = 0;
       this.#keptFor = options;
     }
-    const own = this.#kept.get(process) ?? new Map<number, LineRows>();
-    this.#kept.set(process, own);
+    const own = this.#kept.getOrInsertComputed(process, () => new Map<number, LineRows>());
     const known = own.get(line);
     const count = this.#lines.countOf(process, line);
     // A line becomes an error when its process fails after it.

@@ -23,9 +23,7 @@ export function lanesOf(events: readonly RunEvent[], nameOf: NameOf): ReadonlyMa
   const lanes = new Map<string, OpenLane>();
   const lane = (given: string) => {
     const name = nameOf(given);
-    const known = lanes.get(name) ?? new OpenLane();
-    lanes.set(name, known);
-    return known;
+    return lanes.getOrInsertComputed(name, () => new OpenLane());
   };
   for (const { leader, fromMs, toMs } of timelineOf(events).periods) {
     lane(leader).leads.push({ fromMs, toMs: toMs ?? Number.POSITIVE_INFINITY });

@@ -55,13 +55,12 @@ export class WriteLedger {
   begin({ type, key, value }: Request): void {
     if (!isWrite(type)) return;
     this.#newValues.add(value);
-    const state: KeyState = this.#keys.get(key) ?? {
+    const state = this.#keys.getOrInsertComputed(key, () => ({
       values: new Map(),
       acknowledged: 0,
       lastCallMs: -Infinity,
       lastReturnMs: -Infinity,
-    };
-    this.#keys.set(key, state);
+    }));
     const written = state.values.get(value);
     if (written === undefined) state.values.set(value, { writtenMs: Infinity, removedMs: null });
     else if (type === 'remove') written.removedMs = Infinity;

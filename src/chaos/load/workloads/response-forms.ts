@@ -77,14 +77,13 @@ export class ResponseForms {
 
   /** Learns from the reply, and returns it: as an `error` if rule 1 or 2 above rejects it, and otherwise unchanged. */
   weigh(type: OperationType, reply: Reply, node: string, isFirstPass: boolean): Reply {
-    const seen = this.#seen.get(type) ?? {
+    const seen = this.#seen.getOrInsertComputed(type, () => ({
       nodes: new Set(),
       doubtfulForms: new Map(),
       doubts: 0,
       hasPlainSuccess: false,
       trust: null,
-    };
-    this.#seen.set(type, seen);
+    }));
     if (isFirstPass && reply.type !== 'unsent') this.#learn(seen, type, reply, node);
     if (reply.type !== 'ok') return reply;
 

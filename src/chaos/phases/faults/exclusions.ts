@@ -108,8 +108,7 @@ const lintErrors = new WeakMap<Subject, Map<string, string | null>>();
 
 /** Resolves to the first lint error of the subject with these steps, or to null. */
 async function lintError(subject: Subject, steps: readonly WrittenStep[]): Promise<string | null> {
-  const known = lintErrors.get(subject) ?? new Map<string, string | null>();
-  lintErrors.set(subject, known);
+  const known = lintErrors.getOrInsertComputed(subject, () => new Map<string, string | null>());
   const key = JSON.stringify(steps);
   if (!known.has(key)) {
     const { file, flags, scenario } = subject;

@@ -373,7 +373,7 @@ export class AtomicCheck {
 
   hasStoredJob(): boolean {
     const differences = this.#differencesOf(this.#action.executions.slice(this.#firstExecutionAt));
-    return [...differences.values()].some(({ question }) => question?.answers.comesLater.length);
+    return differences.values().some(({ question }) => question?.answers.comesLater.length);
   }
 
   input(): AtomicInput {

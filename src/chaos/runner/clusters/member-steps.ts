@@ -252,7 +252,7 @@ export class MemberSteps {
       const awake = new Map([...standings].filter(([name]) => !paused.includes(name)));
       const followers = [...awake].flatMap(([name, { role }]) => (role === 'follower' ? name : []));
       // Or a witness could get the name of a member that has to lead.
-      if (witnesses.length > 0 && [...standings.values()].some(({ role }) => role?.endsWith('candidate')))
+      if (witnesses.length > 0 && standings.values().some(({ role }) => role?.endsWith('candidate')))
         return { text: 'an election is in progress', isFinal: false };
       const electable = followers.filter((name) => !witnesses.includes(name));
       const rotated = [

@@ -57,12 +57,11 @@ export class StaleLeaders {
     // An unconfirmed term is only a lower bound, and would make a correct leader look stale.
     if (term === null || isTermUnconfirmed) return;
 
-    const history: MemberHistory = this.#histories.get(process) ?? {
+    const history = this.#histories.getOrInsertComputed(process, () => ({
       askedMsByTerm: new Map(),
       highestTerm: 0,
       lastLedTerm: null,
-    };
-    this.#histories.set(process, history);
+    }));
     history.askedMsByTerm.set(term, askedMs);
     history.highestTerm = Math.max(history.highestTerm, term);
     if (!leads) return;

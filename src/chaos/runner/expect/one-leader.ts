@@ -83,8 +83,7 @@ export class OneLeaderTally {
     else if (sample.isTermUnconfirmed) this.#unconfirmed.set(process, term);
     else {
       this.#unconfirmed.delete(process);
-      const first = this.#leadersByTerm.get(term) ?? process;
-      this.#leadersByTerm.set(term, first);
+      const first = this.#leadersByTerm.getOrInsert(term, process);
       // An election begins a term. Either the candidacy went unobserved, or the reported term lags, as in etcd's Status.
       const doubt =
         followedTerm === term

@@ -70,8 +70,10 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       const endpoint = context.members.get(member);
       if (endpoint === undefined) return null;
       const key = `${context.prefix}${probeKey}`;
-      const known = writes.get(member) ?? new MemberWrites(endpoint, key, pending.signal, context.clock);
-      writes.set(member, known);
+      const known = writes.getOrInsertComputed(
+        member,
+        () => new MemberWrites(endpoint, key, pending.signal, context.clock),
+      );
       return known.attempt(pendingMaxMs).then((written) => (written.ok ? ok(key) : written));
     },
     // The key of `writeAt` is outside the history, so the load writes one of its own.

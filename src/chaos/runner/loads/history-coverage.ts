@@ -59,8 +59,12 @@ export class HistoryCoverage implements CoverageSource {
     // The program of a user may have a clock of its own.
     if (callMs < this.#load.fromMs || callMs > this.#load.toMs) return;
     const phase = callMs < this.#faults.fromMs ? 'before' : callMs < this.#faults.toMs ? 'during' : 'after';
-    const counts = this.#counts.get(group) ?? { before: 0, during: 0, after: 0, isTriedAfter: false };
-    this.#counts.set(group, counts);
+    const counts = this.#counts.getOrInsertComputed(group, () => ({
+      before: 0,
+      during: 0,
+      after: 0,
+      isTriedAfter: false,
+    }));
     if (outcome === 'ok') counts[phase]++;
     counts.isTriedAfter ||= phase === 'after';
   }

@@ -43,7 +43,7 @@ export function logExcerpts(
     const chosen = mostTelling(fresh);
     const own = [...crash.map(shown), ...chosen.map((line) => folded(line, byShape.get(shapeOf(line)) ?? []))];
 
-    const isUnusual = name === crashed || [...byShape.keys()].some((shape) => !usual.has(shape));
+    const isUnusual = name === crashed || byShape.keys().some((shape) => !usual.has(shape));
     const last = crash.length === 0 && isUnusual ? (untilVerdict ?? lines).findLast(isMessage) : undefined;
     const ending = last === undefined || last === chosen.at(-1) ? [] : [`${shown(last)} (last line)`];
     return { name, lines: [...own, ...ending], hasNews: name === crashed || own.length > 0 };

@@ -17,8 +17,7 @@ export class LogFiles {
     this.#run = run;
     this.#folder = folder;
     const write = (name: string, block: Buffer) => {
-      const file = this.#files.get(name) ?? openSync(this.#pathOf(name), 'a');
-      this.#files.set(name, file);
+      const file = this.#files.getOrInsertComputed(name, () => openSync(this.#pathOf(name), 'a'));
       writeSync(file, redactedLines(block, redactor));
     };
     run.listen((name, block) => {

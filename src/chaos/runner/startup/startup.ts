@@ -96,9 +96,7 @@ export class Startup {
    * requires, and no fault has been injected, this method starts the process again and resolves to true. Never rejects.
    */
   restartWithTls(process: SupervisedProcess): Promise<boolean> {
-    const restart = this.#tlsRestarts.get(process) ?? this.#restartIfDeclined(process);
-    this.#tlsRestarts.set(process, restart);
-    return restart;
+    return this.#tlsRestarts.getOrInsertComputed(process, () => this.#restartIfDeclined(process));
   }
 
   async #restartIfDeclined(process: SupervisedProcess): Promise<boolean> {
@@ -228,8 +226,7 @@ export class Startup {
     const campaigns = new Map<string, CampaignLog>();
     const problemOf = (now: Observation) => {
       for (const { name } of now.clusters ?? []) {
-        const log = campaigns.get(name) ?? new CampaignLog();
-        campaigns.set(name, log);
+        const log = campaigns.getOrInsertComputed(name, () => new CampaignLog());
         log.note(withClusters(now, [name]).processes.filter(isMember));
       }
       const away = now.processes.find((candidate) => candidate.remote !== undefined && !candidate.ready);

@@ -30,7 +30,7 @@ export async function untilFailover(
   await Promise.race([failover.ended, timeout()]);
   over.abort();
   await pause(startMs + minMs - clock.monotonicMs(), interrupted, clock);
-  while (!interrupted.aborted && [...recoveringProbes.values()].some((isRecovering) => isRecovering()))
+  while (!interrupted.aborted && recoveringProbes.values().some((isRecovering) => isRecovering()))
     await pause(probePollMs, interrupted, clock);
 
   const { cluster, fault, leader, problem, hasWritten, isOfLeader } = failover;

@@ -27,7 +27,11 @@ export class RequestSniffer {
   readonly #pending: Buffer[] = [];
   /** The request whose head the parser has just completed. */
   readonly #completed: SniffedRequest[] = [];
-  readonly #parser = new Http1Parser('request', { head: (head) => this.#completed.push(requestOf(head)) }, headBytesMax);
+  readonly #parser = new Http1Parser(
+    'request',
+    { head: (head) => this.#completed.push(requestOf(head)) },
+    headBytesMax,
+  );
 
   /** Returns what can be passed on of the bytes so far. */
   push(chunk: Buffer): readonly Piece[] {

@@ -15,8 +15,8 @@ export class StreamResponse {
     'response',
     {
       head: ({ status }) => {
- if (status !== 200 || this.#parser.expected !== 'size') this.#parser.close();
-},
+        if (status !== 200 || this.#parser.expected !== 'size') this.#parser.close();
+      },
       end: () => this.#parser.close(),
     },
     headBytesMax,

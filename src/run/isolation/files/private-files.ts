@@ -247,9 +247,7 @@ export class PrivateFiles {
     if (this.#isKept(path)) return path;
     const named = this.#namedCopyOf(path);
     if (named !== undefined) return named;
-    const copy = this.#copies.get(path) ?? this.#copy(kind, path);
-    this.#copies.set(path, copy);
-    return copy;
+    return this.#copies.getOrInsertComputed(path, () => this.#copy(kind, path));
   }
 
   async #copy(kind: DataKind, path: string): Promise<string | null> {

@@ -53,8 +53,7 @@ export class DevelopmentCopies {
       const { pid, holdings, hasProcfile } = run;
       const names = typeof holdings === 'string' ? [] : holdings.filter(isCopyOf(spec)).map(({ name }) => name);
       if (names.length === 0 && !hasProcfile) return [];
-      const listening = this.#ports.get(run) ?? askPorts(run);
-      this.#ports.set(run, listening);
+      const listening = this.#ports.getOrInsertComputed(run, () => askPorts(run));
       const copies = (await listening).filter(
         ({ name, entry }) => names.includes(name) || (hasProcfile && entry === spec.entry),
       );

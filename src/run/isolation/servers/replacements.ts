@@ -78,7 +78,7 @@ export class Replacements {
 
   /** Whether a client waits for a copy. */
   get isAwaited(): boolean {
-    return [...this.#servers.values()].some(({ isAwaited }) => isAwaited);
+    return this.#servers.values().some(({ isAwaited }) => isAwaited);
   }
 
   /** Resolves to the one replacement of this server. */

@@ -14,8 +14,7 @@ export class VolumeCheck {
 
   /** Call this for each request, while the request is held. Resolves to the refusal, or to null. Never rejects. */
   async refusalOf(spec: ProcessSpec, { engine, removedVolumes }: VolumeRequest): Promise<string | null> {
-    const listing = this.#before.get(engine.socket) ?? engine.volumeCreations();
-    this.#before.set(engine.socket, listing);
+    const listing = this.#before.getOrInsertComputed(engine.socket, () => engine.volumeCreations());
     const before = await listing;
     if (removedVolumes.length === 0 || sharesData(spec)) return null;
 

@@ -160,7 +160,7 @@ export class FolderCheck {
     const spec = this.#specs.get(name);
     if (spec === undefined || !runsEtcdMember(call.command) || helpFlag.test(call.command)) return true;
 
-    const hasNoMember = [...this.#specs.values()].every(({ endpoint }) => endpoint === null);
+    const hasNoMember = this.#specs.values().every(({ endpoint }) => endpoint === null);
     if (hasNoMember && !sharesAllData() && (await this.#events.isDefaultPortTaken()))
       this.#events.reportOnce(
         qualifier(

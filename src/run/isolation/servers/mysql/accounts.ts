@@ -78,7 +78,7 @@ export async function readAccounts(access: MysqlAccess, source: Source): Promise
       ...grants.toSorted((a, b) => isDefaultRole(a) - isDefaultRole(b)),
     ],
     unread,
-    hasOpenSuperuser: [...known.values()].some(isOpenSuperuser),
+    hasOpenSuperuser: known.values().some(isOpenSuperuser),
   };
 }
 
