@@ -130,7 +130,7 @@ export function membershipOf(
       if (env[name] === undefined) missing.add(name);
       return quote(env[name] ?? '');
     });
-  const filled = (pattern: string) => fill(pattern, RegExp.escape);
+  const filled = (pattern: string) => fill(pattern, (value) => value.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&'));
   const { leader, candidate, follower } = patterns;
   const kind = memberKindOf(declared, process);
   const membership: Membership = {

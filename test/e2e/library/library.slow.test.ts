@@ -421,3 +421,8 @@ describe('what cannot be', () => {
     });
   });
 });
+
+it.each(['index', 'fault-line', 'history-checks'])('dist/%s.js calls no method that Node 22 lacks', (name) => {
+  const methods = /\.getOrInsert|RegExp\.escape|Promise\.try\b|Error\.isError|mkdtempDisposable/g;
+  expect(readFileSync(join(root, `dist/${name}.js`), 'utf8').match(methods)).toBeNull();
+});

@@ -154,7 +154,7 @@ describe('an attempt', () => {
     const port = await listen(createServer((socket) => socket.resume().end('SSH-2.0-x\r\n')));
     const url = `http://127.0.0.1:${port}/`;
     expect(await errorOf({ type: 'http', url, status: 200, ...timing })).toBe(
-      `no HTTP response from 127.0.0.1:${port}`,
+      `no HTTP response from 127.0.0.1:${port}: malformed HTTP response "SSH-2.0-x"`,
     );
   });
 
