@@ -10,7 +10,7 @@ import { BoltDb } from '../src/server/storage/bolt/db.ts';
 import { PageSums } from '../src/server/storage/bolt/page-sums.ts';
 import { SumsKeeper } from '../src/server/storage/bolt/sums-keeper.ts';
 import { nodeDisk } from '../src/server/storage/node-disk.ts';
-import { snapshotTo } from '../test/support/bolt-snapshot.ts';
+import { snapshotTo } from '../test/support/member/bolt-snapshot.ts';
 
 const commits = 30;
 const putsPerCommit = 10_000;

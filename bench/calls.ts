@@ -1,5 +1,5 @@
 /** Lists the functions that three members call for one put, the most frequent first: `npm run bench -- calls [LINES]`. */
-import { callsOfPut } from '../test/support/put-calls.ts';
+import { callsOfPut } from '../test/support/member/put-calls.ts';
 
 const calls = [...(await callsOfPut(60))].sort(([, a], [, b]) => b - a);
 for (const [name, times] of calls.slice(0, Number(process.argv[2] ?? 40))) {

@@ -1,6 +1,6 @@
 /** Measures CRC-32C with and without folding, in gigabytes for each second of CPU time: `npm run bench -- checksums`. */
 import { randomBytes } from 'node:crypto';
-import { crc32c, crc32cByTable } from '../src/base/crc32c.ts';
+import { crc32c, crc32cByTable } from '../src/base/algorithms/crc32c.ts';
 
 const totalBytes = 2e8;
 

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { shellWord } from '../src/base/shell-word.ts';
+import { shellWord } from '../src/base/shell/shell-word.ts';
 import { DiskTracer } from '../src/faults/disk/tracer.ts';
 import { openCProgram } from '../src/run/programs/c-program.ts';
 import { lonePuts } from './support/lone-puts.ts';

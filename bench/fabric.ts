@@ -9,7 +9,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { cpuMicros } from '../test/support/process-use.ts';
+import { cpuMicros } from '../test/support/machine/process-use.ts';
 import { option } from './support/option.ts';
 
 const realFolder = process.env['REAL_ETCD_DIR'] ?? '';

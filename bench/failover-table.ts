@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { databaseLines } from '../src/chaos/search/database-table.ts';
 import { python } from '../test/interop/stale-primary/servers.ts';
-import { hasDevelopmentServers, startDevelopment } from '../test/support/development-servers.ts';
+import { hasDevelopmentServers, startDevelopment } from '../test/support/isolation/development-servers.ts';
 import { programOf, refuse, runSearch } from './support/search.ts';
 
 const { values } = parseArgs({ options: { clusterctl: { type: 'string', default: '.' } } });

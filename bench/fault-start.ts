@@ -11,7 +11,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { pause } from '../src/base/pause.ts';
+import { pause } from '../src/base/async/pause.ts';
 import type { ScenarioResult } from '../src/chaos/result/result.ts';
 
 const { values, positionals } = parseArgs({

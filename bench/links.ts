@@ -13,7 +13,7 @@ import { loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import type { RunStatus } from '../src/supervisor/control/protocol.ts';
-import { freePorts } from '../test/support/ports.ts';
+import { freePorts } from '../test/support/machine/ports.ts';
 import { until } from '../test/support/until.ts';
 import { loads, serveEchoes, serveOrders } from './support/echo.ts';
 import { option } from './support/option.ts';

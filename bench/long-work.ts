@@ -15,8 +15,8 @@ import { join, resolve } from 'node:path';
 import { sortOrder, sortTarget } from '../src/etcd/proto/etcdserverpb-kv.ts';
 import { putRequest, rangeRequest } from '../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseGrantRequest, leaseRevokeRequest, leaseTimeToLiveRequest } from '../src/etcd/proto/etcdserverpb-lease.ts';
-import { encodeDeleteRangeRequest, encodeRangeRequest, encodeTxnRequest } from '../test/support/kv-requests.ts';
-import { freePorts } from '../test/support/ports.ts';
+import { freePorts } from '../test/support/machine/ports.ts';
+import { encodeDeleteRangeRequest, encodeRangeRequest, encodeTxnRequest } from '../test/support/member/kv-requests.ts';
 
 const open = Uint8Array.of(0);
 const all = rangeRequest.create({ key: open, rangeEnd: open });

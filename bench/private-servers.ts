@@ -9,8 +9,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
-import { flavours, hasMysqlServers, startMysql } from '../test/support/development-mysql.ts';
-import { hasDevelopmentServers, postgresPrograms, startDevelopment } from '../test/support/development-servers.ts';
+import { flavours, hasMysqlServers, startMysql } from '../test/support/isolation/development-mysql.ts';
+import {
+  hasDevelopmentServers,
+  postgresPrograms,
+  startDevelopment,
+} from '../test/support/isolation/development-servers.ts';
 import { median } from './support/member-load.ts';
 import { programOf, refuse, runSearch } from './support/search.ts';
 

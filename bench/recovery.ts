@@ -15,7 +15,7 @@ import type { Cluster, ClusterOptions, Leader, Member } from 'clusterctl';
 import { execa } from 'execa';
 import { tryOr } from '../src/base/try-or.ts';
 import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
-import { childrenOf } from '../test/support/process-use.ts';
+import { childrenOf } from '../test/support/machine/process-use.ts';
 import { until } from '../test/support/until.ts';
 import { median, realFolder } from './support/member-load.ts';
 

@@ -10,8 +10,8 @@ import { loadavg } from 'node:os';
 import { resolve } from 'node:path';
 import type { Cluster, ClusterOptions } from 'clusterctl';
 import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
-import { childrenOf, cpuMicros, residentMegabytes } from '../test/support/process-use.ts';
-import { realProgram } from '../test/support/real-etcd.ts';
+import { childrenOf, cpuMicros, residentMegabytes } from '../test/support/machine/process-use.ts';
+import { realProgram } from '../test/support/real-etcd/real-etcd.ts';
 import { option } from './support/option.ts';
 
 /** The built library, as programs load it. */

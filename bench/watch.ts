@@ -6,9 +6,9 @@
  */
 import { join, resolve } from 'node:path';
 import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
-import { TestMember } from '../test/support/member.ts';
-import { cpuMicros, residentMegabytes } from '../test/support/process-use.ts';
-import { WatchReceiver } from '../test/support/watch-receiver.ts';
+import { WatchReceiver } from '../test/support/clients/watch-receiver.ts';
+import { cpuMicros, residentMegabytes } from '../test/support/machine/process-use.ts';
+import { TestMember } from '../test/support/member/member.ts';
 import { option } from './support/option.ts';
 
 interface Load {

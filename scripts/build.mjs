@@ -42,8 +42,8 @@ const serverKinds = (await readdir(join(root, privateServers))).filter((name) =>
 // dashboard with React. This code goes into files of its own, which are loaded late.
 const late = {
   config: 'src/supervisor/config/parse.ts',
-  settings: 'src/cli/settings-file.ts',
-  'folder-cluster': 'src/cli/folder-cluster.ts',
+  settings: 'src/cli/project/settings-file.ts',
+  'folder-cluster': 'src/cli/control/folder-cluster.ts',
   'fault-commands': 'src/faults/remote/read-commands.ts',
   chaos: 'src/cli/commands/chaos-table.ts',
   recording: 'src/chaos/recording/read.ts',
@@ -64,7 +64,7 @@ const late = {
   compose: 'src/run/isolation/files/frameworks/compose.ts',
   'rails-config': 'src/run/isolation/files/frameworks/rails-config.ts',
   init: 'src/cli/init/set-up.ts',
-  'load-dashboard': 'src/cli/load-dashboard.ts',
+  'load-dashboard': 'src/cli/dashboard/load-dashboard.ts',
 };
 /** Every trial of a search loads these bundles, so a launcher runs them with compiled code. These bundles cannot import ES modules. */
 const cachedLate = ['chaos', 'config', 'yaml', 'execa'];

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
-import { postgresPrograms, startDevelopment } from '../test/support/development-servers.ts';
+import { postgresPrograms, startDevelopment } from '../test/support/isolation/development-servers.ts';
 import { picture } from './terminal-picture.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));

@@ -197,16 +197,16 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/files',
     'src/base',
   ],
-  'test/support/bolt-check.ts': ['src/server/storage'],
-  'test/support/kv-requests.ts': ['src/etcd/proto'],
+  'test/support/member/bolt-check.ts': ['src/server/storage'],
+  'test/support/member/kv-requests.ts': ['src/etcd/proto'],
   'test/simulator': [
     'src/server',
     'src/etcd/client',
     'src/etcd/grpc',
     'src/etcd/proto',
     'src/base',
-    'test/support/bolt-check.ts',
-    'test/support/kv-requests.ts',
+    'test/support/member/bolt-check.ts',
+    'test/support/member/kv-requests.ts',
   ],
   'src/supervisor': [...aboutMembers, 'src/etcd/client/member-probe.ts', 'src/base/files', 'src/base'],
   'src/etcd/client': [
@@ -483,16 +483,16 @@ const impureParts = [
   'files',
   'launch',
   'system',
-  'deadline.ts',
-  'display-width.ts',
+  'async/deadline.ts',
+  'text/display-width.ts',
   'evaluate.ts',
-  'http-request.ts',
+  'http/http-request.ts',
   'node-ports.ts',
   'own-files.ts',
-  'pause.ts',
-  'poll-until.ts',
-  'shell.ts',
-  'within.ts',
+  'async/pause.ts',
+  'async/poll-until.ts',
+  'shell/shell.ts',
+  'async/within.ts',
 ]
   .map((part) => `src/base/${part}`)
   .concat('src/supervisor/export/yaml-file.ts');
@@ -652,7 +652,7 @@ describe('the source tree', () => {
 
   it('has a runner that takes all time from the clock of its run', () => {
     const realTime =
-      /\b(?:set(?:Timeout|Interval)|Date\.now|new Date\(\)|performance\.(?:now|timeOrigin)|hrtime|clockMs|(?:history|node)Clock|AbortSignal\.timeout|base\/(?:pause|poll-until|deadline|within))/;
+      /\b(?:set(?:Timeout|Interval)|Date\.now|new Date\(\)|performance\.(?:now|timeOrigin)|hrtime|clockMs|(?:history|node)Clock|AbortSignal\.timeout|base\/async\/(?:pause|poll-until|deadline|within))/;
     const readers = filesBelow('src/chaos/runner').filter((file) =>
       realTime.test(readFileSync(join(root, file), 'utf8')),
     );
@@ -672,16 +672,16 @@ describe('the source tree', () => {
       expect(tests).toEqual(expandBraces('src/cli/commands/{chaos-explore,chaos-run,chaos-watch,session,test}.ts'));
       const reached = new Set([...tests, ...filesBelow('src/library')]);
       for (const file of reached) for (const target of neededBy(file)) reached.add(target);
-      expect([...reached].filter((file) => neededBy(file).includes('src/cli/warn.ts'))).toEqual([]);
+      expect([...reached].filter((file) => neededBy(file).includes('src/cli/output/warn.ts'))).toEqual([]);
     });
 
     it('only the owners of a list, and the reports, turn a qualifier into a line', () => {
       expect(withText(/\b(?:noticeText|qualifierLine)\b/)).toEqual(
         [
-          'src/base/{files/problem,notice,qualifier}.ts',
+          'src/base/{files/problem,notices/notice,notices/qualifier}.ts',
           'src/chaos/evidence/{junit,report}.ts',
           'src/chaos/search/{page,process-lab,report,result}.ts',
-          'src/cli/{chaos-screen,complain,read-scenarios,scenario-play,session/serve,test-warnings,warn}.ts',
+          'src/cli/{chaos/chaos-screen,output/complain,chaos/read-scenarios,chaos/scenario-play,session/serve,testing/test-warnings,output/warn}.ts',
           'src/library/{host-loop,warnings}.ts',
           // These two files quote the notices of an invalid file in their error.
           'src/{chaos/runner/lint/lint,run/changes/files}.ts',

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { dirname, join, relative } from 'node:path';
 import { execa } from 'execa';
 import { stringify } from 'yaml';
-import { shellWord } from '../../src/base/shell-word.ts';
+import { shellWord } from '../../src/base/shell/shell-word.ts';
 import type { Library } from './bugs.ts';
 
 /** Texts by their relative paths. */

@@ -8,7 +8,7 @@ import { bucketKeyBytes, writeBucketKey } from '../../src/server/mvcc/revision.t
 import { openBackend } from '../../src/server/storage/backend/open.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { readMark } from '../../src/server/storage/schema/meta.ts';
-import { freePorts } from '../../test/support/ports.ts';
+import { freePorts } from '../../test/support/machine/ports.ts';
 import { realFolder, type Subject } from './member-load.ts';
 
 export interface Content {

@@ -1,6 +1,6 @@
 /** A client that sends one write at a time. */
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
-import { put } from '../../test/support/put-calls.ts';
+import { put } from '../../test/support/member/put-calls.ts';
 import { type Cluster, clusterCpuMicros } from './member-load.ts';
 
 export interface LonePuts {

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cpuMicros, residentMegabytes } from '../../test/support/process-use.ts';
+import { cpuMicros, residentMegabytes } from '../../test/support/machine/process-use.ts';
 
 export interface Subject {
   readonly name: string;

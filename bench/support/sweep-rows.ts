@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
-import { seededRandom } from '../../src/base/prng.ts';
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
 import type { ScenarioResult } from '../../src/chaos/result/result.ts';
 import { CallInterceptor } from '../../src/faults/calls/interceptor.ts';
 import { CallLedger } from '../../src/faults/calls/ledger.ts';

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { Watch } from '../../src/etcd/client/watch.ts';
-import { childrenOf, cpuMicros } from '../../test/support/process-use.ts';
-import { callsOfPut, messagesAmong, put, totalOf } from '../../test/support/put-calls.ts';
+import { childrenOf, cpuMicros } from '../../test/support/machine/process-use.ts';
+import { callsOfPut, messagesAmong, put, totalOf } from '../../test/support/member/put-calls.ts';
 import { contents, ctl, prepare, start, stop, timed } from './filled-directory.ts';
 import { lonePuts } from './lone-puts.ts';
 import {

@@ -1,5 +1,5 @@
 /** A program that runs as an object of this process. A supervisor starts such programs, and the bundled member can be one. */
-import type { EnvironmentVariables } from './environment-variables.ts';
+import type { EnvironmentVariables } from './shell/environment-variables.ts';
 
 /** What a process would get from its parent. The working folder is that of this process. */
 export interface ProgramCall {

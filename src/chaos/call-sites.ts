@@ -1,6 +1,6 @@
 /** Separates an action's calls from heartbeats and polling, and gives each a name that is stable across executions. Pure. */
 
-import { firstOf } from '../base/english.ts';
+import { firstOf } from '../base/text/english.ts';
 import type { CallCommand } from '../faults/calls/call-words.ts';
 import {
   type CallEffect,

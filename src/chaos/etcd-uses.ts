@@ -1,5 +1,5 @@
 /** What a search concludes from how the processes use etcd. Pure. */
-import { listed } from '../base/english.ts';
+import { listed } from '../base/text/english.ts';
 import type { EtcdFeature, EtcdUse } from '../faults/model/etcd-use.ts';
 import { groupOf, isEtcd } from '../supervisor/participant.ts';
 import type { AwaitedEtcd } from './scenario/scenario.ts';

@@ -1,8 +1,8 @@
 /** Runs `chaos explore` from its first run to the result: learns the application, chooses the phases, and starts the engine. */
 
 import type { Complaint } from '../base/files/checked-yaml.ts';
-import { asHint, qualifier, qualifiersOf, underPolicy } from '../base/qualifier.ts';
-import type { Redacted } from '../base/redactor.ts';
+import { asHint, qualifier, qualifiersOf, underPolicy } from '../base/notices/qualifier.ts';
+import type { Redacted } from '../base/notices/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { isVolatile } from '../supervisor/participant.ts';
 import { historyClock } from './clock.ts';

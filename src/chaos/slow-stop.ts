@@ -1,5 +1,5 @@
 /** A cancelled job has seconds to live, so its report cannot wait for processes that are slow to stop. */
-import { pause, timers } from '../base/pause.ts';
+import { pause, timers } from '../base/async/pause.ts';
 
 /** Most runs have stopped by then, and their report has all of their output. */
 const stopMaxMs = 1_500;

@@ -1,5 +1,5 @@
 /** The commands of `clusterctl`, in the order in which help names them. */
-import type { CommandTable } from './command.ts';
+import type { CommandTable } from './command-line/command.ts';
 
 export const commands: CommandTable = {
   init: () => import('./commands/init.ts'),

@@ -3,21 +3,21 @@
 import { existsSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { adoptPipedFilesOfParent } from '../base/files/piped-files.ts';
-import { isQualifier } from '../base/notice.ts';
-import { type Hint, textsOf } from '../base/qualifier.ts';
+import { isQualifier } from '../base/notices/notice.ts';
+import { type Hint, textsOf } from '../base/notices/qualifier.ts';
 import { ok } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { tryOr } from '../base/try-or.ts';
 import type { Report } from '../run/report.ts';
-import { type CommandLine, flagWarnings, parseArguments } from './arguments.ts';
-import { type Command, loadCommand, namesIn } from './command.ts';
+import { type CommandLine, flagWarnings, parseArguments } from './command-line/arguments.ts';
+import { type Command, loadCommand, namesIn } from './command-line/command.ts';
+import { valuesOf } from './command-line/flags.ts';
+import { commonFlags, fileFlags } from './command-line/shared-flags.ts';
 import { commands } from './command-table.ts';
-import { complain, detachedVariable, failed, misused } from './complain.ts';
-import { valuesOf } from './flags.ts';
-import { endWithOutput } from './output.ts';
-import { resolveSettings, withDeclaredProcfile, withOvermind, withSettingsFiles } from './read-settings.ts';
-import { commonFlags, fileFlags } from './shared-flags.ts';
-import { warn } from './warn.ts';
+import { complain, detachedVariable, failed, misused } from './output/complain.ts';
+import { endWithOutput } from './output/output.ts';
+import { warn } from './output/warn.ts';
+import { resolveSettings, withDeclaredProcfile, withOvermind, withSettingsFiles } from './project/read-settings.ts';
 
 async function main(argv: readonly string[]): Promise<number> {
   adoptPipedFilesOfParent();
@@ -113,7 +113,7 @@ function reportAsHints(hints: Hint[]): Report {
 
 /** `words` begin with the name of the command. */
 async function unknownCommand(words: readonly string[]): Promise<number> {
-  const { meantCommand } = await import('./meant-command.ts');
+  const { meantCommand } = await import('./command-line/meant-command.ts');
   const meant = meantCommand(words, namesIn(commands));
   const hint = meant === null ? 'Run clusterctl help for the commands.' : `Did you mean ${meant}?`;
   return misused(`unknown command ${words[0]}\n${hint}`);

@@ -1,6 +1,7 @@
 /** The setting `recovery`: whether the bundled member recovers from faults as soon as it can, or when etcd does. */
-import type { EnvironmentVariables } from '../base/environment-variables.ts';
+
 import { err, ok, type Result } from '../base/result.ts';
+import type { EnvironmentVariables } from '../base/shell/environment-variables.ts';
 
 export const recoveries = ['etcd', 'fast'] as const;
 export type Recovery = (typeof recoveries)[number];

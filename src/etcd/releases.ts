@@ -2,8 +2,9 @@
  * The releases of etcd that the bundled programs can be, and everything in which they differ. No other code asks which release it is: it
  * reads a field of this table. Pure.
  */
-import type { EnvironmentVariables } from '../base/environment-variables.ts';
+
 import { err, ok, type Result } from '../base/result.ts';
+import type { EnvironmentVariables } from '../base/shell/environment-variables.ts';
 
 export const releaseNames = ['3.6', '3.7'] as const;
 export type ReleaseName = (typeof releaseNames)[number];

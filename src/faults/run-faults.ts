@@ -1,8 +1,8 @@
 /** Connects the faults of a run to its supervisor: which processes there are, who leads, and how faults reach the processes. */
 
 import { randomInt } from 'node:crypto';
-import { withDeadline } from '../base/deadline.ts';
-import { pause } from '../base/pause.ts';
+import { withDeadline } from '../base/async/deadline.ts';
+import { pause } from '../base/async/pause.ts';
 import { timerMsMax } from '../base/ports.ts';
 import { err, ok } from '../base/result.ts';
 import { isAlive } from '../supervisor/containers/container.ts';

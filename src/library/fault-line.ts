@@ -1,6 +1,6 @@
 /** Parses a fault that a program has written as one line. */
-import type { Qualifier } from '../base/qualifier.ts';
-import { shellWords } from '../base/shell-word.ts';
+import type { Qualifier } from '../base/notices/qualifier.ts';
+import { shellWords } from '../base/shell/shell-word.ts';
 import { bareShareWarning } from '../faults/planning/bare-share.ts';
 import { parseFault, repeatedFlagHints } from '../faults/planning/parse.ts';
 import type { FaultCommand } from '../faults/table.ts';

@@ -1,14 +1,14 @@
 /** Runs clusters for another program (`host-process.ts`), one after the other, and ends with that program. */
 
 import { resolve } from 'node:path';
-import { listed } from '../base/english.ts';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { forgetNamedPipes } from '../base/files/piped-files.ts';
 import type { StartInProcess } from '../base/in-process.ts';
-import { isQualifier, type Notice, noticeText } from '../base/notice.ts';
-import { plainText } from '../base/plain-text.ts';
-import type { Qualifier } from '../base/qualifier.ts';
+import { isQualifier, type Notice, noticeText } from '../base/notices/notice.ts';
+import type { Qualifier } from '../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { listed } from '../base/text/english.ts';
+import { plainText } from '../base/text/plain-text.ts';
 import { historyClock } from '../chaos/clock.ts';
 import { TestJudge } from '../chaos/runner/test-judge.ts';
 import { testEndpoint } from '../run/addresses/own-addresses.ts';

@@ -3,8 +3,8 @@
  * channel. If the channel closes, the host ends everything.
  */
 
-import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import type { Qualifier } from '../base/qualifier.ts';
+import type { Qualifier } from '../base/notices/qualifier.ts';
+import type { EnvironmentVariables } from '../base/shell/environment-variables.ts';
 import type { LoadTarget } from '../chaos/load/etcd/api.ts';
 import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
 import type { Recovery } from '../etcd/recovery.ts';

@@ -1,5 +1,5 @@
 /** Refuses options that the library does not know, because a test would silently do without them. */
-import { suggest } from '../base/suggest.ts';
+import { suggest } from '../base/text/suggest.ts';
 
 /** Has every key of `T`, or of any of its variants, so that the compiler rejects a list that lacks a new option. */
 type KnownOptions<T> = Record<T extends unknown ? keyof T : never, true>;

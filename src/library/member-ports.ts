@@ -1,6 +1,6 @@
 /** Waits until starting members accept connections. Readiness would also need a quorum, which a test may withhold. */
 
-import { pollUntil } from '../base/poll-until.ts';
+import { pollUntil } from '../base/async/poll-until.ts';
 import { answers } from '../base/system/bind.ts';
 import type { ProcessStatus } from '../supervisor/control/protocol.ts';
 import { monotonicMs, nextPoll } from './real-time.ts';

@@ -1,6 +1,6 @@
 /** Checks the options of a cluster and starts it, for `startCluster()` and for `clusterctl session`. */
 
-import { shellWord } from '../base/shell-word.ts';
+import { shellWord } from '../base/shell/shell-word.ts';
 import { membersMax } from '../supervisor/formation.ts';
 import type { ClusterOptions } from './api.ts';
 import { etcdProgram, etcdPrograms, recoveryName, releaseName } from './etcd-program.ts';

@@ -1,10 +1,10 @@
 /** A running cluster as programs see it. Each method sends requests to the cluster's supervisor. */
 
-import { Activity } from '../base/activity.ts';
-import { pollUntil } from '../base/poll-until.ts';
-import { qualifier, qualifiersOf } from '../base/qualifier.ts';
+import { Activity } from '../base/async/activity.ts';
+import { pollUntil } from '../base/async/poll-until.ts';
+import { SerialQueue } from '../base/async/serial-queue.ts';
+import { qualifier, qualifiersOf } from '../base/notices/qualifier.ts';
 import { err, ok } from '../base/result.ts';
-import { SerialQueue } from '../base/serial-queue.ts';
 import type { Span } from '../chaos/result/result.ts';
 import type { TestEvent } from '../chaos/runner/test-judge.ts';
 import type { FaultCommand } from '../faults/table.ts';

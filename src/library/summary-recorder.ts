@@ -3,7 +3,7 @@
  */
 
 import { setMaxListeners } from 'node:events';
-import { lastChars } from '../base/shortened.ts';
+import { lastChars } from '../base/text/shortened.ts';
 import { textLines } from '../chaos/runner/logs/log-tail.ts';
 import type { Run } from '../run/run.ts';
 import { eventText } from '../supervisor/observe/event-text.ts';

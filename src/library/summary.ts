@@ -1,9 +1,9 @@
 /** What a failed test prints about its cluster, in `summary()` and in `clusterctl test`. Pure. */
 
-import { counted } from '../base/english.ts';
-import { plainText } from '../base/plain-text.ts';
-import { maskPasswords } from '../base/shown-url.ts';
-import { exactTimeOfDay } from '../base/time-of-day.ts';
+import { counted } from '../base/text/english.ts';
+import { plainText } from '../base/text/plain-text.ts';
+import { maskPasswords } from '../base/text/shown-url.ts';
+import { exactTimeOfDay } from '../base/text/time-of-day.ts';
 import type { ProcessOutput } from '../chaos/result/result.ts';
 import { crashErrorOf } from '../chaos/runner/logs/crash-error.ts';
 import { readableLine } from '../supervisor/output/readable-line.ts';

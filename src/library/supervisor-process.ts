@@ -1,6 +1,6 @@
 /** The supervisor of one cluster, which runs in a process of its own. */
 
-import type { Qualifier } from '../base/qualifier.ts';
+import type { Qualifier } from '../base/notices/qualifier.ts';
 import type { GapVerdict, LoadGaps, TestEvent } from '../chaos/runner/test-judge.ts';
 import type { ResetRequest } from '../run/etcd/reset.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';

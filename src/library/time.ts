@@ -1,4 +1,4 @@
-import { parseDuration } from '../base/duration.ts';
+import { parseDuration } from '../base/text/duration.ts';
 import type { Time } from './api.ts';
 
 /** Converts a time to whole milliseconds. Throws a TypeError that names the option. */

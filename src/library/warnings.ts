@@ -17,7 +17,7 @@ import {
   qualifiersOf,
   underPolicy,
   type WarningPolicy,
-} from '../base/qualifier.ts';
+} from '../base/notices/qualifier.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import { ClusterError } from './api.ts';
 

@@ -1,6 +1,6 @@
 /** Passes on all notices of a run, and notices the blockers that end a test before the test does more harm. */
-import { isQualifier } from '../base/notice.ts';
-import { endedText, endsTest, type Qualifier } from '../base/qualifier.ts';
+import { isQualifier } from '../base/notices/notice.ts';
+import { endedText, endsTest, type Qualifier } from '../base/notices/qualifier.ts';
 import type { RunOptions } from './options.ts';
 import type { Report } from './report.ts';
 

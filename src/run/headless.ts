@@ -1,6 +1,6 @@
 /** Runs processes for a program instead of a person: without a screen, and beside any other run in the same folder. */
 
-import { qualifier } from '../base/qualifier.ts';
+import { qualifier } from '../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { Output } from '../supervisor/output/output.ts';

@@ -1,4 +1,4 @@
-import { qualifier } from '../base/qualifier.ts';
+import { qualifier } from '../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { movedRunProblem } from '../supervisor/control/living-runs.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';

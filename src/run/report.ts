@@ -1,8 +1,8 @@
 /** How a run tells people what they should know: warnings, and the reasons why the run cannot do something. */
 
 import { noticeOf, type Problem } from '../base/files/problem.ts';
-import { isQualifier, type Notice } from '../base/notice.ts';
-import type { QualifierCode } from '../base/qualifier.ts';
+import { isQualifier, type Notice } from '../base/notices/notice.ts';
+import type { QualifierCode } from '../base/notices/qualifier.ts';
 
 /** Shows a sentence to the user. */
 export type Report = (notice: Notice) => void;

@@ -1,10 +1,10 @@
 /** Opens the resources that the processes of a run share: etcd binaries, admin sockets, the fabric, the relay and private servers. */
 
 import { join } from 'node:path';
-import { qualifier } from '../base/qualifier.ts';
+import { within } from '../base/async/within.ts';
+import { qualifier } from '../base/notices/qualifier.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { Feature } from '../base/system/platform.ts';
-import { within } from '../base/within.ts';
 import { ClusterFabric } from '../faults/links/cluster-fabric.ts';
 import { usesRelay } from '../faults/planning/dry-run.ts';
 import { ProxyThread } from '../faults/proxy/thread.ts';

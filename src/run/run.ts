@@ -2,15 +2,15 @@
  * A run: supervised processes with their log, remote control and faults. A run does not use the terminal, and only forwards signals to its processes.
  */
 
-import { Activity } from '../base/activity.ts';
-import { displayWidth } from '../base/display-width.ts';
-import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { Activity } from '../base/async/activity.ts';
+import { SerialQueue } from '../base/async/serial-queue.ts';
 import { launch } from '../base/launch/handover.ts';
-import { plainText } from '../base/plain-text.ts';
-import { type Qualifier, type QualifierLevel, qualifier } from '../base/qualifier.ts';
+import { type Qualifier, type QualifierLevel, qualifier } from '../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { SerialQueue } from '../base/serial-queue.ts';
+import type { EnvironmentVariables } from '../base/shell/environment-variables.ts';
 import type { Platform } from '../base/system/platform.ts';
+import { displayWidth } from '../base/text/display-width.ts';
+import { plainText } from '../base/text/plain-text.ts';
 import type { FaultController } from '../faults/control/controller.ts';
 import { removalWarnings } from '../faults/declared/removal-notes.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';

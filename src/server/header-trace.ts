@@ -1,6 +1,7 @@
 /** Go's trace of HTTP/2, as far as people use it with etcd: GODEBUG=http2debug=2 shows the authority and path that a client or proxy sends. */
-import type { EnvironmentVariables } from '../base/environment-variables.ts';
+
 import { goQuote } from '../base/go/quote.ts';
+import type { EnvironmentVariables } from '../base/shell/environment-variables.ts';
 import type { ConnectionOptions } from './http2/connection-host.ts';
 
 /** Returns the option that writes Go's lines, if the environment asks for them. Only pseudo-headers are shown: others may hold a token. */

@@ -1,7 +1,7 @@
 /** Connects the metrics to what they measure. Some are updated with each event, the others are refreshed when metrics are requested. */
 
-import { Duration } from '../base/duration.ts';
 import type { Clock } from '../base/ports.ts';
+import { Duration } from '../base/text/duration.ts';
 import { statusCode } from '../etcd/grpc/status.ts';
 import { defaultQuotaBytes } from './apply/quota.ts';
 import { formatId } from './cluster/ids.ts';

@@ -1,8 +1,8 @@
 /** Serves a member to its clients: the gRPC services, and the HTTP pages for people and monitoring. */
 import { existsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
-import { Duration } from '../base/duration.ts';
 import { nodeRandom } from '../base/node-ports.ts';
+import { Duration } from '../base/text/duration.ts';
 import { stopEarlyVariable } from '../etcd/admin-protocol.ts';
 import type { EtcdConfig } from './config/config.ts';
 import type { Exchange } from './gateway/exchange.ts';

@@ -1,6 +1,7 @@
 /** What the parts of a running server share: its settings, where it logs and counts, and the faults that are ordered for it. */
-import type { EnvironmentVariables } from '../base/environment-variables.ts';
+
 import type { Clock } from '../base/ports.ts';
+import type { EnvironmentVariables } from '../base/shell/environment-variables.ts';
 import type { Admin } from './admin/admin.ts';
 import type { EtcdConfig } from './config/config.ts';
 import type { Logger } from './log/logger.ts';

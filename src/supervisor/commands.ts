@@ -1,7 +1,7 @@
 /** Executes the commands of a run: start, stop, restart and reload. */
 import { unreachable } from '../base/assert.ts';
+import { SerialQueue } from '../base/async/serial-queue.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { SerialQueue } from '../base/serial-queue.ts';
 import type { ControlNote, ControlRequest, ControlWarning } from './control/protocol.ts';
 import { type EtcdProcess, waitForHealth } from './etcd/cluster-health.ts';
 import { clusterHintOf, mayBeOneCluster } from './etcd/members.ts';

@@ -2,7 +2,7 @@
  * The inventory of a run: everything that faults, probes and loads can name. It changes only with the run's files;
  * live state is kept beside it, by name. Pure.
  */
-import { type Electorate, electorate } from '../base/quorum.ts';
+import { type Electorate, electorate } from '../base/algorithms/quorum.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { type ClusterTraits, etcdCluster, type MemberKind } from './config/clusters.ts';
 

@@ -1,6 +1,6 @@
 /** Decides what happens to each process when a running supervisor reads its files again. Pure. */
 
-import { referencedVariables } from '../base/expand.ts';
+import { referencedVariables } from '../base/shell/expand.ts';
 import { testEndpointsVariable } from '../etcd/member-endpoint.ts';
 import { settingRows } from './config/setting-table.ts';
 import { endpointsVariable } from './etcd/endpoint.ts';

@@ -1,8 +1,8 @@
 /** Owns all processes of one run: starts them, applies the exit policy, and ends them together. */
 
 import { randomBytes } from 'node:crypto';
-import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
+import type { EnvironmentVariables } from '../base/shell/environment-variables.ts';
 import { type Change, Commands, type Requester, type RunFiles, type RunToChange, type Warn } from './commands.ts';
 import { ClientShims } from './containers/client-shims.ts';
 import type { ContainerRequest } from './containers/owned-containers.ts';

@@ -1,6 +1,6 @@
 /** The error for a name that no process of a run has. Pure. */
-import { firstOf } from '../base/english.ts';
-import { suggest } from '../base/suggest.ts';
+import { firstOf } from '../base/text/english.ts';
+import { suggest } from '../base/text/suggest.ts';
 
 const namesShownMax = 10;
 

@@ -1,6 +1,6 @@
 /** The way into the dashboard. Everything that React needs is loaded behind it, and only if a dashboard is wanted. */
 
-import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../base/shell/environment-variables.ts';
 import { ownLogName } from '../supervisor/history/files.ts';
 import { isEtcd, type ProcessFacts } from '../supervisor/observe/model.ts';
 import { Dashboard, type DashboardOptions } from './dashboard.ts';

@@ -1,6 +1,6 @@
 /** The dashboard's only interface to a run, wherever it is supervised: data to draw, and actions. */
 import type { Result } from '../base/result.ts';
-import { shellWord } from '../base/shell-word.ts';
+import { shellWord } from '../base/shell/shell-word.ts';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
 import type { FaultCommand } from '../faults/table.ts';
 import type { Observation, ProcessFacts } from '../supervisor/observe/model.ts';

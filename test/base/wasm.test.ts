@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, expect, it, vi } from 'vitest';
 import loadWabt from 'wabt';
-import { foldCode } from '../../src/base/crc-fold.ts';
+import { foldCode } from '../../src/base/algorithms/crc-fold.ts';
 import { loadWasm } from '../../src/base/wasm.ts';
 import { prefixCode } from '../../src/supervisor/output/prefix-lines.ts';
 
 afterEach(() => vi.unstubAllGlobals());
 
 it.each([
-  ['base/crc-fold', foldCode],
+  ['base/algorithms/crc-fold', foldCode],
   ['supervisor/output/prefix-lines', prefixCode],
 ])('the code in %s is what its source says', async (name, stored) => {
   const path = `${import.meta.dirname}/../../src/${name}`;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { awaitedEtcdOf } from '../../src/chaos/etcd-uses.ts';
 import type { EtcdUse } from '../../src/faults/model/etcd-use.ts';
-import { etcdUse, oneLasting } from '../support/etcd-use.ts';
+import { etcdUse, oneLasting } from '../support/faults/etcd-use.ts';
 import { shop } from './phases/faults/shop.ts';
 
 const plain = etcdUse('web');

@@ -12,12 +12,12 @@ import {
   qualifierLine,
   rowOf,
   type WarningPolicy,
-} from '../../src/base/qualifier.ts';
+} from '../../src/base/notices/qualifier.ts';
 import { junitXml } from '../../src/chaos/evidence/junit.ts';
 import { qualified } from '../../src/chaos/runner/judge.ts';
 import { explorationMarkdown } from '../../src/chaos/search/report.ts';
 import { trialQualifier } from '../../src/chaos/search/trial-qualifiers.ts';
-import { TestWarnings } from '../../src/cli/test-warnings.ts';
+import { TestWarnings } from '../../src/cli/testing/test-warnings.ts';
 import { Warnings } from '../../src/library/warnings.ts';
 import { plainDraw, simulateRun, simulateSearch } from './verdict/simulated-search.ts';
 

@@ -1,5 +1,5 @@
 /** Parses command lines for tests, as `main.ts` does. */
-import { type CommandLine, parseArguments } from '../../src/cli/arguments.ts';
+import { type CommandLine, parseArguments } from '../../src/cli/command-line/arguments.ts';
 import { commands } from '../../src/cli/command-table.ts';
 
 /** Throws if the command line is wrong. */

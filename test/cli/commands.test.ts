@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { noticeText } from '../../src/base/notice.ts';
-import { findFlag, flagWarnings } from '../../src/cli/arguments.ts';
-import { listAllCommands, listCommands } from '../../src/cli/command.ts';
+import { noticeText } from '../../src/base/notices/notice.ts';
+import { findFlag, flagWarnings } from '../../src/cli/command-line/arguments.ts';
+import { listAllCommands, listCommands } from '../../src/cli/command-line/command.ts';
+import { type Flag, valuesOf } from '../../src/cli/command-line/flags.ts';
+import { commandHelp, listedFlags, overview } from '../../src/cli/command-line/help.ts';
 import { commands } from '../../src/cli/command-table.ts';
-import { type Flag, valuesOf } from '../../src/cli/flags.ts';
-import { commandHelp, listedFlags, overview } from '../../src/cli/help.ts';
 import { parsed } from './command-line.ts';
 
 const all = await listAllCommands(commands);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { listAllCommands } from '../../src/cli/command.ts';
+import { listAllCommands } from '../../src/cli/command-line/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
 import { answer } from '../../src/cli/completion/answer.ts';
 import { whatIsWanted } from '../../src/cli/completion/question.ts';

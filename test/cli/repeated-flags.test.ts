@@ -1,11 +1,11 @@
 /** What becomes of a flag that is given several times. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { noticeText } from '../../src/base/notice.ts';
-import { flagWarnings } from '../../src/cli/arguments.ts';
-import { listAllCommands } from '../../src/cli/command.ts';
+import { noticeText } from '../../src/base/notices/notice.ts';
+import { readScenarios } from '../../src/cli/chaos/read-scenarios.ts';
+import { flagWarnings } from '../../src/cli/command-line/arguments.ts';
+import { listAllCommands } from '../../src/cli/command-line/command.ts';
+import { valuesOf } from '../../src/cli/command-line/flags.ts';
 import { commands } from '../../src/cli/command-table.ts';
-import { valuesOf } from '../../src/cli/flags.ts';
-import { readScenarios } from '../../src/cli/read-scenarios.ts';
 import { parseFault, repeatedFlagHints } from '../../src/faults/planning/parse.ts';
 import { parseFaultLine } from '../../src/library/fault-line.ts';
 import { enterProject } from '../run/project/env-project.ts';

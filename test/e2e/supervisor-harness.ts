@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
-import { cacheHome } from '../support/cache-home.ts';
-import { childPid, processesWith, withoutAirPlay } from '../support/processes.ts';
+import { cacheHome } from '../support/machine/cache-home.ts';
+import { childPid, processesWith, withoutAirPlay } from '../support/machine/processes.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 

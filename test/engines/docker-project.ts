@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, type TestContext } from 'vitest';
 import type { RunStatus } from '../../src/supervisor/control/protocol.ts';
-import { importImage } from '../support/images.ts';
-import { freePorts } from '../support/ports.ts';
+import { importImage } from '../support/containers/images.ts';
+import { UserRuns } from '../support/faults/user-runs.ts';
+import { freePorts } from '../support/machine/ports.ts';
 import { until } from '../support/until.ts';
-import { UserRuns } from '../support/user-runs.ts';
 
 export const redis = 'redis-server --protected-mode no --save ""';
 

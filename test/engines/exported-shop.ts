@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll } from 'vitest';
 import { shellCopy } from '../../src/supervisor/export/engine.ts';
-import { program } from '../support/elsewhere.ts';
-import { hostile, saveSnapshot } from '../support/exported-project.ts';
-import { importImage } from '../support/images.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { program } from '../support/clusters/elsewhere.ts';
+import { hostile, saveSnapshot } from '../support/containers/exported-project.ts';
+import { importImage } from '../support/containers/images.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const etcdctl = 'etcdctl --endpoints "$CLUSTERCTL_ENDPOINTS"';
 const files = {

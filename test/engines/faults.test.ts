@@ -1,9 +1,9 @@
 /** Process faults and link faults on entries that run containers. */
 import { it } from 'vitest';
 import { z } from 'zod';
-import { importImage } from '../support/images.ts';
-import { freePorts } from '../support/ports.ts';
-import { programOnPath, realProgram } from '../support/real-etcd.ts';
+import { importImage } from '../support/containers/images.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { programOnPath, realProgram } from '../support/real-etcd/real-etcd.ts';
 import { dockerProjects, neverReconnects, redis } from './docker-project.ts';
 
 const open = dockerProjects();

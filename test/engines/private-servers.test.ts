@@ -2,18 +2,18 @@
 import { randomBytes } from 'node:crypto';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { importImage } from '../support/containers/images.ts';
+import { UserRuns } from '../support/faults/user-runs.ts';
 import {
   type Development,
   postgresPrograms,
   redisPassword,
   seeded,
   superuser,
-} from '../support/development-servers.ts';
-import { importImage } from '../support/images.ts';
-import { ownDataTable } from '../support/own-data-table.ts';
-import { freePorts } from '../support/ports.ts';
+} from '../support/isolation/development-servers.ts';
+import { ownDataTable } from '../support/isolation/own-data-table.ts';
+import { freePorts } from '../support/machine/ports.ts';
 import { until } from '../support/until.ts';
-import { UserRuns } from '../support/user-runs.ts';
 
 const name = `development-${randomBytes(4).toString('hex')}`;
 const runs = new UserRuns();

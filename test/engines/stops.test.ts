@@ -1,7 +1,7 @@
 /** Which containers an entry owns, and how stops reach them. */
 import { it } from 'vitest';
 import { pressedAgain } from '../e2e/supervisor-harness.ts';
-import { programOnPath } from '../support/real-etcd.ts';
+import { programOnPath } from '../support/real-etcd/real-etcd.ts';
 import { dockerProjects, redis } from './docker-project.ts';
 
 const open = dockerProjects();

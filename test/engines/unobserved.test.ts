@@ -1,6 +1,6 @@
 /** Clients that cannot reach the socket of their entry, or must not: their commands work, and faults do not miss silently. */
 import { describe, it, type TestContext } from 'vitest';
-import { programOnPath } from '../support/real-etcd.ts';
+import { programOnPath } from '../support/real-etcd/real-etcd.ts';
 import { dockerProjects, redis } from './docker-project.ts';
 
 const open = dockerProjects();

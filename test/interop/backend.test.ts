@@ -12,10 +12,10 @@ import { openBackend } from '../../src/server/storage/backend/open.ts';
 import { lockFile } from '../../src/server/storage/directory-lock.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { buildWriter, revisionsAt, revisionsIn, writeUntilKilled } from '../server/storage/backend/killed-writer.ts';
-import { untilStorageVersion } from '../support/calls.ts';
-import { TestClient } from '../support/client.ts';
-import { freePorts } from '../support/ports.ts';
-import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
+import { untilStorageVersion } from '../support/clients/calls.ts';
+import { TestClient } from '../support/clients/client.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { debianEtcd, realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const etcdutl = realProgram('etcdutl');
 const releases: readonly (readonly [string, string | null])[] = [

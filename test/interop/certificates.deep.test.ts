@@ -7,19 +7,19 @@ import { connect, createServer, type SecureVersion } from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { remoteAlertText } from '../../src/base/certificates/alerts.ts';
 import { judgedContext } from '../../src/base/certificates/handshake.ts';
-import { has, type Made, make, named, pairOf, pemOf } from '../support/any-certificate.ts';
+import { has, type Made, make, named, pairOf, pemOf } from '../support/certificates/any-certificate.ts';
 import {
   type CertificateCase,
   certificateCases,
   exampleHost,
   type Role,
   timeless,
-} from '../support/certificate-cases.ts';
-import { scratchFolder } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { writeProcfile } from '../support/procfile.ts';
-import { realProgram, run } from '../support/real-etcd.ts';
+} from '../support/certificates/certificate-cases.ts';
+import { scratchFolder } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { writeProcfile } from '../support/clusters/procfile.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const etcd = realProgram('etcd') ?? '';
 const etcdctl = realProgram('etcdctl') ?? '';

@@ -3,7 +3,6 @@
  * valid certificate.
  */
 import { describe, it } from 'vitest';
-import { debianEtcd, realProgram } from '../support/real-etcd.ts';
 import {
   expectKnown,
   expectKnownByLog,
@@ -11,7 +10,8 @@ import {
   onSocket,
   startRejecting,
   startSecured,
-} from '../support/secured-cluster.ts';
+} from '../support/certificates/secured-cluster.ts';
+import { debianEtcd, realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const real = realProgram('etcd');
 

@@ -2,7 +2,7 @@
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { runPage } from '../manual/run-page.ts';
-import { whyNoTap } from '../support/tap.ts';
+import { whyNoTap } from '../support/faults/tap.ts';
 import { clientPrograms, install } from './clients/programs.ts';
 
 it.for([

@@ -5,10 +5,10 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { shellWord } from '../../src/base/shell-word.ts';
+import { shellWord } from '../../src/base/shell/shell-word.ts';
 import type { ScenarioResult } from '../../src/chaos/result/result.ts';
 import { chaosProject, defaultRecovery } from '../e2e/chaos/project.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 import { install, serverPrograms } from './clients/programs.ts';
 
 const program = join(import.meta.dirname, '../../bin/clusterctl');

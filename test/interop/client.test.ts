@@ -6,9 +6,9 @@ import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { ServerStream } from '../../src/etcd/client/server-stream.ts';
 import { Watch } from '../../src/etcd/client/watch.ts';
 import type { MethodPath, RequestOf } from '../../src/etcd/proto/methods.ts';
-import { surviveLeaderLoss } from '../support/client-under-loss.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { surviveLeaderLoss } from '../support/clients/client-under-loss.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd');
 const closers: (() => Promise<void> | void)[] = [];

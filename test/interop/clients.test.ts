@@ -5,9 +5,9 @@
 import type { Cluster } from 'clusterctl';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Result } from '../../src/base/result.ts';
-import { type Program, story } from '../support/client-program.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { type Program, story } from '../support/clients/client-program.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 import { clientPrograms, install } from './clients/programs.ts';
 import { compareProxies } from './clients/through-proxies.ts';
 

@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 import { effective, mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
 import type { EnvFile } from '../../src/supervisor/env-file/model.ts';
 import { parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
-import { composeProgram, composeValues } from '../support/compose.ts';
+import { composeProgram, composeValues } from '../support/containers/compose.ts';
 
 const draws = { seed: Number(process.env['COMPOSE_SEED'] ?? 1), numRuns: Number(process.env['COMPOSE_DRAWS'] ?? 200) };
 const environment = { SET: 'from $the "shell"', EMPTY: '', both: 'shell' };

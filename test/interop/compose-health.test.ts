@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { elsewhere } from '../support/elsewhere.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { elsewhere } from '../support/clusters/elsewhere.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const real = realProgram('etcd');
 

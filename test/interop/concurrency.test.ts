@@ -7,9 +7,9 @@ import type { Result } from '../../src/base/result.ts';
 import { type CallFailure, errorText, statusText } from '../../src/etcd/client/call-failure.ts';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { ServerStream } from '../../src/etcd/client/server-stream.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd } from '../support/member.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { bundledEtcd } from '../support/member/member.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 import { until } from '../support/until.ts';
 
 const realEtcd = realProgram('etcd');

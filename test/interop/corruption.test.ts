@@ -2,12 +2,12 @@
 import type { Cluster, Member } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import { formatId } from '../../src/server/cluster/ids.ts';
-import { call } from '../support/calls.ts';
-import type { TestClient } from '../support/client.ts';
-import { clientOf, exitCodeOf, memberOf, untilLogged } from '../support/clusters.ts';
-import { corruptDatabase } from '../support/corrupt-database.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { call } from '../support/clients/calls.ts';
+import type { TestClient } from '../support/clients/client.ts';
+import { clientOf, exitCodeOf, memberOf, untilLogged } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { corruptDatabase } from '../support/member/corrupt-database.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 import { until } from '../support/until.ts';
 
 const realEtcd = realProgram('etcd');

@@ -1,7 +1,7 @@
 /** etcdctl 3.6.5 and 3.4.23 print the same for bundled members as they were recorded to print for etcd 3.6.5. */
 import { describe, expect, it } from 'vitest';
-import { replayCtl } from '../support/ctl-replay.ts';
-import { debianEtcdctl, realProgram, run } from '../support/real-etcd.ts';
+import { replayCtl } from '../support/real-etcd/ctl-replay.ts';
+import { debianEtcdctl, realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 describe.each([
   ['3.6.5', realProgram('etcdctl'), 'ctl-s36-c36', {}],

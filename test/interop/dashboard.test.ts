@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, it } from 'vitest';
 import { DashboardTerminal, environmentIn } from '../e2e/ui/dashboard-terminal.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));
 const etcd = realProgram('etcd');

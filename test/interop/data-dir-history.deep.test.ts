@@ -6,11 +6,20 @@ import { createHash } from 'node:crypto';
 import { copyFile, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../src/base/prng.ts';
-import { type Answer, bytes, call, contentsOf, hashOf, membersOf, put, untilStorageVersion } from '../support/calls.ts';
-import { leasesOf, lifeOf } from '../support/leases.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { debianEtcd, debianEtcdctl, realProgram, run } from '../support/real-etcd.ts';
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
+import {
+  type Answer,
+  bytes,
+  call,
+  contentsOf,
+  hashOf,
+  membersOf,
+  put,
+  untilStorageVersion,
+} from '../support/clients/calls.ts';
+import { leasesOf, lifeOf } from '../support/clients/leases.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { debianEtcd, debianEtcdctl, realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd') ?? '';
 const etcdutl = realProgram('etcdutl') ?? '';

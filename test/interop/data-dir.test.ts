@@ -5,13 +5,13 @@
 import type { Member } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import type { Content } from '../server/storage/backend/backends.ts';
-import { bytes, call, contentsOf, hashOf, membersOf, put, untilStorageVersion } from '../support/calls.ts';
-import { memberOf } from '../support/clusters.ts';
-import { databaseOf, databasePath } from '../support/database.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { freePorts } from '../support/ports.ts';
-import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
+import { bytes, call, contentsOf, hashOf, membersOf, put, untilStorageVersion } from '../support/clients/calls.ts';
+import { memberOf } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { databaseOf, databasePath } from '../support/member/database.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { debianEtcd, realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd') ?? '';
 const etcdutl = realProgram('etcdutl') ?? '';

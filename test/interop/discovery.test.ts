@@ -1,8 +1,8 @@
 import { describe, it } from 'vitest';
-import { clientOf } from '../support/clusters.ts';
-import { expectOneCluster, newMember, seekers, sizeKey } from '../support/discovery.ts';
-import { bundledEtcd } from '../support/member.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { clientOf } from '../support/clusters/clusters.ts';
+import { expectOneCluster, newMember, seekers, sizeKey } from '../support/member/discovery.ts';
+import { bundledEtcd } from '../support/member/member.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd') ?? '';
 

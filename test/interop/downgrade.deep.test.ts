@@ -1,14 +1,14 @@
 /** A cluster's way from 3.6 down to 3.5 and up again, with bundled members and with real 3.5 members that take over their directories. */
 import type { Member } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { call, untilStorageVersion } from '../support/calls.ts';
-import { memberOf, untilLogged } from '../support/clusters.ts';
-import { databasePath } from '../support/database.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { TestMember } from '../support/member.ts';
-import { realProgram, run } from '../support/real-etcd.ts';
+import { call, untilStorageVersion } from '../support/clients/calls.ts';
+import { hashesOf, WriteLoad } from '../support/clients/write-load.ts';
+import { memberOf, untilLogged } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { databasePath } from '../support/member/database.ts';
+import { TestMember } from '../support/member/member.ts';
+import { realProgram, run } from '../support/real-etcd/real-etcd.ts';
 import { until } from '../support/until.ts';
-import { hashesOf, WriteLoad } from '../support/write-load.ts';
 
 const oldEtcd = realProgram('etcd-last-release');
 const etcdctl = realProgram('etcdctl');

@@ -6,8 +6,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nameOf } from '../../src/base/cobra/command.ts';
 import { etcdctl } from '../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { defaultRelease } from '../../src/etcd/releases.ts';
-import { untilStorageVersion } from '../support/calls.ts';
-import { TestClient } from '../support/client.ts';
+import { untilStorageVersion } from '../support/clients/calls.ts';
+import { TestClient } from '../support/clients/client.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { type Nobody, nobodyListens } from '../support/machine/nobody.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
 import {
   compare,
   ctlFormats,
@@ -16,14 +20,10 @@ import {
   realEtcd,
   realEtcdctl,
   type Step,
-} from '../support/ctl-compare.ts';
-import { helpLayout } from '../support/ctl-output.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { type Nobody, nobodyListens } from '../support/nobody.ts';
-import { freePorts } from '../support/ports.ts';
-import { run } from '../support/real-etcd.ts';
-import { runTool } from '../support/tool-host.ts';
+} from '../support/real-etcd/ctl-compare.ts';
+import { helpLayout } from '../support/real-etcd/ctl-output.ts';
+import { run } from '../support/real-etcd/real-etcd.ts';
+import { runTool } from '../support/real-etcd/tool-host.ts';
 
 const txn = (input: string, format = 'simple'): Step => ({ line: `txn -w ${format}`, input });
 /** With `both`, a member must respond within the timeout, also on a busy machine. */

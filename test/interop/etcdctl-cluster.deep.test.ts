@@ -3,8 +3,11 @@ import { join } from 'node:path';
 import type { Cluster } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { memberId } from '../../src/server/cluster/ids.ts';
-import { untilStorageVersion } from '../support/calls.ts';
-import { scratchFolder } from '../support/clusters.ts';
+import { untilStorageVersion } from '../support/clients/calls.ts';
+import { scratchFolder } from '../support/clusters/clusters.ts';
+import { startWritten } from '../support/clusters/procfile.ts';
+import { type Nobody, nobodyListens } from '../support/machine/nobody.ts';
+import { freePorts } from '../support/machine/ports.ts';
 import {
   compare,
   ctlFormats,
@@ -14,10 +17,7 @@ import {
   realEtcd,
   realEtcdctl,
   type Step,
-} from '../support/ctl-compare.ts';
-import { type Nobody, nobodyListens } from '../support/nobody.ts';
-import { freePorts } from '../support/ports.ts';
-import { startWritten } from '../support/procfile.ts';
+} from '../support/real-etcd/ctl-compare.ts';
 
 const first = (line: string): Step => ({ line, asks: [0] });
 const brief = (line: string): Step => first(`${line} --command-timeout=300ms`);

@@ -5,7 +5,7 @@ import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { debianEtcdctl, realProgram, run } from '../support/real-etcd.ts';
+import { debianEtcdctl, realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const procfilePorts = [12379, 12380, 22379, 22380, 32379, 32380];

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { etcdctl } from '../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { etcdutl } from '../../src/cli/etcd-tools/etcdutl/commands.ts';
-import { withoutChance } from '../support/ctl-output.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { type Run, realProgram, run } from '../support/real-etcd.ts';
-import { runTool } from '../support/tool-host.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { withoutChance } from '../support/real-etcd/ctl-output.ts';
+import { type Run, realProgram, run } from '../support/real-etcd/real-etcd.ts';
+import { runTool } from '../support/real-etcd/tool-host.ts';
 
 const [real, realEtcd] = [realProgram('etcdutl') ?? '', realProgram('etcd') ?? ''];
 

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
 import type { ProcessFacts } from '../../src/supervisor/observe/model.ts';
-import { TestClient } from '../support/client.ts';
-import { FaultRun } from '../support/fault-run.ts';
+import { TestClient } from '../support/clients/client.ts';
+import { FaultRun } from '../support/faults/fault-run.ts';
 
 const folder = process.env['REAL_ETCD_DIR'];
 const debian = '/usr/bin/etcd';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
 import type { ProcessFacts } from '../../src/supervisor/observe/model.ts';
-import { FaultRun } from '../support/fault-run.ts';
-import { writeProcfile } from '../support/procfile.ts';
+import { writeProcfile } from '../support/clusters/procfile.ts';
+import { FaultRun } from '../support/faults/fault-run.ts';
 
 const realEtcd = process.env['REAL_ETCD_DIR'];
 

@@ -2,12 +2,12 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { type Answer, bytes, call, contentsOf, hashOf, membersOf, put } from '../support/calls.ts';
-import { memberOf, scratchFolder } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd, type MemberOptions, TestMember } from '../support/member.ts';
-import { writeProcfile } from '../support/procfile.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { type Answer, bytes, call, contentsOf, hashOf, membersOf, put } from '../support/clients/calls.ts';
+import { memberOf, scratchFolder } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { writeProcfile } from '../support/clusters/procfile.ts';
+import { bundledEtcd, type MemberOptions, TestMember } from '../support/member/member.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd') ?? '';
 const skipped = realEtcd === '' ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';

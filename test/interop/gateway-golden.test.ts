@@ -1,10 +1,10 @@
 /** Replays the recorded requests to the JSON gateway against etcd itself, which proves that the replay is right. */
 
 import { describe, expect, it } from 'vitest';
-import { untilStorageVersion } from '../support/calls.ts';
-import { replayGateway } from '../support/gateway-replay.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { untilStorageVersion } from '../support/clients/calls.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { replayGateway } from '../support/real-etcd/gateway-replay.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd');
 const skipped = realEtcd === null ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';

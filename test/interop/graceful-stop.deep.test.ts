@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { commandForms, expectGracefulStop, StoppedRun, ways } from '../support/ways-to-stop.ts';
+import { commandForms, expectGracefulStop, StoppedRun, ways } from '../support/clusters/ways-to-stop.ts';
 
 const python = '/usr/bin/python3';
 const succeeds = (file: string, ...args: string[]) => spawnSync(file, args).status === 0;

@@ -1,8 +1,8 @@
 /** Replays the recorded gRPC calls against etcd itself. This proves that the replay is right, and shows where its checksum comes from. */
 import { describe, expect, it } from 'vitest';
-import { replayGoldens } from '../support/golden-replay.ts';
-import { startWritten } from '../support/procfile.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { startWritten } from '../support/clusters/procfile.ts';
+import { replayGoldens } from '../support/real-etcd/golden-replay.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd');
 const skipped = realEtcd === null ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';

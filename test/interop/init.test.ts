@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { SetUp } from '../../src/cli/init/set-up.ts';
 import { findOnPath } from '../../src/supervisor/etcd/binary.ts';
-import { freePorts } from '../support/ports.ts';
+import { freePorts } from '../support/machine/ports.ts';
 
 const clusterctl = resolve(import.meta.dirname, '../../bin/clusterctl');
 const packages = ['npm-run-all@4.1.5', 'concurrently@9.2.5', 'mprocs@0.9.6'];

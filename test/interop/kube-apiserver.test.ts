@@ -15,9 +15,9 @@ import { createInterface } from 'node:readline';
 import type { Fault } from 'clusterctl';
 import { afterEach, beforeAll, expect, it } from 'vitest';
 import { ok, type Result } from '../../src/base/result.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { freePorts } from '../support/ports.ts';
-import { programOnPath } from '../support/real-etcd.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { programOnPath } from '../support/real-etcd/real-etcd.ts';
 import { until } from '../support/until.ts';
 import { type ClientProgram, install } from './clients/programs.ts';
 

@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { realProgram } from '../support/real-etcd.ts';
-import { resetCases } from '../support/reset-cases.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { resetCases } from '../support/clusters/reset-cases.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const etcd = realProgram('etcd');
 

@@ -4,12 +4,12 @@
  */
 import { rmSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { call, put } from '../support/calls.ts';
-import { exitCodeOf, memberOf, scratchFolder, untilLogged } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { writeProcfile } from '../support/procfile.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { call, put } from '../support/clients/calls.ts';
+import { exitCodeOf, memberOf, scratchFolder, untilLogged } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { writeProcfile } from '../support/clusters/procfile.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd');
 const real = realEtcd ?? '';

@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import type { Member } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
-import { untilLogged } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { freePorts } from '../support/ports.ts';
-import { realProgram, run } from '../support/real-etcd.ts';
+import { untilLogged } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { realProgram, run } from '../support/real-etcd/real-etcd.ts';
 import { until } from '../support/until.ts';
 
 const etcd = realProgram('etcd') ?? '';

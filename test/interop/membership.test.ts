@@ -2,15 +2,15 @@
 import { join } from 'node:path';
 import type { Member } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { membersOf } from '../support/calls.ts';
-import { exitCodeOf, memberOf, scratchFolder, untilLogged } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { freePorts } from '../support/ports.ts';
-import { writeProcfile } from '../support/procfile.ts';
-import { debianEtcd, debianEtcdctl, type Run, realProgram, run } from '../support/real-etcd.ts';
+import { membersOf } from '../support/clients/calls.ts';
+import { hashesOf, WriteLoad } from '../support/clients/write-load.ts';
+import { exitCodeOf, memberOf, scratchFolder, untilLogged } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { writeProcfile } from '../support/clusters/procfile.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { debianEtcd, debianEtcdctl, type Run, realProgram, run } from '../support/real-etcd/real-etcd.ts';
 import { until } from '../support/until.ts';
-import { hashesOf, WriteLoad } from '../support/write-load.ts';
 
 const etcd36 = realProgram('etcd') ?? '';
 const etcd35 = realProgram('etcd-last-release') ?? '';

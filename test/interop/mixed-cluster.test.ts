@@ -4,11 +4,11 @@
  */
 
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { clientOf, memberOf } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { debianEtcd, realProgram } from '../support/real-etcd.ts';
+import { hashesOf, WriteLoad } from '../support/clients/write-load.ts';
+import { clientOf, memberOf } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { debianEtcd, realProgram } from '../support/real-etcd/real-etcd.ts';
 import { until } from '../support/until.ts';
-import { hashesOf, WriteLoad } from '../support/write-load.ts';
 
 const realEtcd = realProgram('etcd');
 const lastRelease = realProgram('etcd-last-release');

@@ -1,10 +1,10 @@
 /** Link faults between a real and a bundled member, whose traffic is divided between two carriers. */
 
 import { describe, expect, it } from 'vitest';
-import { clientOf, memberOf } from '../support/clusters.ts';
-import { grant, renew } from '../support/leases.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { grant, renew } from '../support/clients/leases.ts';
+import { clientOf, memberOf } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const etcd = realProgram('etcd') ?? '';
 

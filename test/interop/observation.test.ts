@@ -1,8 +1,8 @@
 /** What a run reports about a cluster of real etcd members, from their logs and from their answers. */
 import { existsSync } from 'node:fs';
 import { describe, it } from 'vitest';
-import { expectFailOver } from '../support/fail-over.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { expectFailOver } from '../support/clusters/fail-over.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const real = realProgram('etcd');
 const release35 = realProgram('etcd-last-release');

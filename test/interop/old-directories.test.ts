@@ -2,10 +2,10 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { call } from '../support/calls.ts';
-import { databasePath } from '../support/database.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { realProgram, run } from '../support/real-etcd.ts';
+import { call } from '../support/clients/calls.ts';
+import { databasePath } from '../support/member/database.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const oldEtcd = realProgram('etcd-last-release') ?? '';
 const etcdutl = realProgram('etcdutl') ?? '';

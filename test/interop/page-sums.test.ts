@@ -5,11 +5,11 @@
 import { cpSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { call, hashOf, put } from '../support/calls.ts';
-import { databasePath } from '../support/database.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { exitOf, fatals, flip, pagesOf } from '../support/page-damage.ts';
-import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
+import { call, hashOf, put } from '../support/clients/calls.ts';
+import { databasePath } from '../support/member/database.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { exitOf, fatals, flip, pagesOf } from '../support/member/page-damage.ts';
+import { debianEtcd, realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd') ?? '';
 const etcdutl = realProgram('etcdutl') ?? '';

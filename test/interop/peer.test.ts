@@ -17,8 +17,8 @@ import { findCluster } from '../../src/server/peer/questions/members.ts';
 import { Requester } from '../../src/server/peer/requester.ts';
 import { PeerTransport } from '../../src/server/peer/transport.ts';
 import { silentLogger } from '../simulator/world/silent-logger.ts';
-import { freePorts } from '../support/ports.ts';
-import { run } from '../support/real-etcd.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { run } from '../support/real-etcd/real-etcd.ts';
 import { until } from '../support/until.ts';
 
 const folder = process.env['REAL_ETCD_DIR'] ?? '';

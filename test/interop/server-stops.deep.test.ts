@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
+import { commandForms, StoppedRun, ways } from '../support/clusters/ways-to-stop.ts';
 import { until } from '../support/until.ts';
-import { commandForms, StoppedRun, ways } from '../support/ways-to-stop.ts';
 
 const python = '/usr/bin/python3';
 const versions = '/usr/lib/postgresql';

@@ -3,11 +3,11 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster, Member } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
-import { put } from '../support/calls.ts';
-import { memberOf, untilLogged } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
-import { hashesOf } from '../support/write-load.ts';
+import { put } from '../support/clients/calls.ts';
+import { hashesOf } from '../support/clients/write-load.ts';
+import { memberOf, untilLogged } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { debianEtcd, realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const etcd = realProgram('etcd');
 const last = realProgram('etcd-last-release');

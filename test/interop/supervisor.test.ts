@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Installation, install, Run } from '../e2e/supervisor-harness.ts';
-import { run } from '../support/real-etcd.ts';
+import { run } from '../support/real-etcd/real-etcd.ts';
 
 const realEtcd = process.env['REAL_ETCD_DIR'];
 

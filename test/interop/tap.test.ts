@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
-import { FaultRun } from '../support/fault-run.ts';
-import { writeProcfile } from '../support/procfile.ts';
-import { whyNoTap } from '../support/tap.ts';
+import { writeProcfile } from '../support/clusters/procfile.ts';
+import { FaultRun } from '../support/faults/fault-run.ts';
+import { whyNoTap } from '../support/faults/tap.ts';
 
 const etcd = process.env['REAL_ETCD_DIR'];
 

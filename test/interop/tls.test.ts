@@ -2,12 +2,12 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { createAuthority, type Issued } from '../support/certificates.ts';
-import { scratchFolder, untilLogged } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { writeProcfile } from '../support/procfile.ts';
-import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
+import { createAuthority, type Issued } from '../support/certificates/certificates.ts';
+import { scratchFolder, untilLogged } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { writeProcfile } from '../support/clusters/procfile.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { debianEtcd, realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const etcd = realProgram('etcd');
 const etcdctl = realProgram('etcdctl');

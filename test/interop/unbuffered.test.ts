@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { environmentIn } from '../e2e/ui/dashboard-terminal.ts';
-import { scratchFolder } from '../support/clusters.ts';
+import { scratchFolder } from '../support/clusters/clusters.ts';
 
 const bin = join(import.meta.dirname, '../../bin/clusterctl');
 

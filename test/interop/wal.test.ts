@@ -13,8 +13,8 @@ import { recordType } from '../../src/etcd/proto/walpb.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { readLog, scanLog } from '../../src/server/storage/wal/read.ts';
 import { Wal, type WalOptions } from '../../src/server/storage/wal/wal.ts';
-import { freePorts } from '../support/ports.ts';
-import { realProgram, run } from '../support/real-etcd.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const etcd = realProgram('etcd');
 const etcdctl = realProgram('etcdctl');

@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import type { Cluster } from 'clusterctl';
 import { afterEach, describe, expect, it } from 'vitest';
-import { TestClient } from '../support/client.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { TestClient } from '../support/clients/client.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const etcdctl = realProgram('etcdctl');
 const skipped = etcdctl === null ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { untilMembersListen } from '../../src/library/member-ports.ts';
-import { freePorts } from '../support/ports.ts';
+import { freePorts } from '../support/machine/ports.ts';
 
 const clientUrl = `http://127.0.0.1:${(await freePorts(1))[0]}`;
 const starting = { name: 'etcd1', state: 'running', ready: false, paused: false, clientUrl } as const;

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { lenientPolicy } from '../../src/base/qualifier.ts';
+import { lenientPolicy } from '../../src/base/notices/qualifier.ts';
 import { ClusterError } from '../../src/library/api.ts';
 import { RunningCluster } from '../../src/library/running-cluster.ts';
 import type { SupervisorProcess } from '../../src/library/supervisor-process.ts';

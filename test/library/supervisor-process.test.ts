@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { SupervisorProcess } from '../../src/library/supervisor-process.ts';
-import { scratchFolder } from '../support/clusters.ts';
+import { scratchFolder } from '../support/clusters/clusters.ts';
 
 type Parts = ConstructorParameters<typeof SupervisorProcess>;
 

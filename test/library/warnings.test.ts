@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { defaultPolicy, lenientPolicy, qualifier } from '../../src/base/qualifier.ts';
+import { defaultPolicy, lenientPolicy, qualifier } from '../../src/base/notices/qualifier.ts';
 import { startCluster } from '../../src/library/start-cluster.ts';
 import { Warnings } from '../../src/library/warnings.ts';
 import type { FaultFacts } from '../../src/supervisor/observe/model.ts';

@@ -1,10 +1,10 @@
 /** What the usual alerts of etcd read from /metrics is the same on bundled and real members, through the same troubles. */
 import type { Member } from 'clusterctl';
 import { expect, it } from 'vitest';
-import { call } from '../support/calls.ts';
-import { clientOf } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { call } from '../support/clients/calls.ts';
+import { clientOf } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 import { until } from '../support/until.ts';
 
 async function scrape({ endpoint }: Pick<Member, 'endpoint'>): Promise<string> {

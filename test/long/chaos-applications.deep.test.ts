@@ -1,7 +1,7 @@
 /** The applications of docs/guides/etcd-application.md get the same verdict in each of APPLICATION_ROUNDS rounds, and on real etcd. */
 import { describe, it, vi } from 'vitest';
-import { getsItsVerdict, twins } from '../support/chaos-applications.ts';
-import { realProgram } from '../support/real-etcd.ts';
+import { getsItsVerdict, twins } from '../support/chaos/chaos-applications.ts';
+import { realProgram } from '../support/real-etcd/real-etcd.ts';
 
 // The runs mostly wait. More of them at once would slow down the answers that their probes time.
 vi.setConfig({ maxConcurrency: 3 });

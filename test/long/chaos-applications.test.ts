@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { it } from 'vitest';
 import { runPage } from '../manual/run-page.ts';
-import { applications, getsItsVerdict, scenarioOf, twins } from '../support/chaos-applications.ts';
+import { applications, getsItsVerdict, scenarioOf, twins } from '../support/chaos/chaos-applications.ts';
 
 it.for(applications)('the scenario of $name has at most 15 lines', ({ name }, { expect }) => {
   expect(readFileSync(scenarioOf(name), 'utf8').trimEnd().split('\n').length).toBeLessThanOrEqual(15);

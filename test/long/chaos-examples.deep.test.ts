@@ -1,7 +1,7 @@
 /** The ready-made scenarios, except for those that `test/interop/chaos/examples.test.ts` runs on the same members. */
 import { describe, it } from 'vitest';
-import { bundledExamples, examples, frequentExamples, passes } from '../support/chaos-examples.ts';
-import { debianEtcd, realProgram } from '../support/real-etcd.ts';
+import { bundledExamples, examples, frequentExamples, passes } from '../support/chaos/chaos-examples.ts';
+import { debianEtcd, realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const others = examples.filter((name) => !frequentExamples.includes(name));
 

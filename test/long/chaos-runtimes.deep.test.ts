@@ -1,7 +1,7 @@
 /** Scenarios see what real programs report: through the Antithesis SDKs, and in buffered output. Needs Go, pip, Ruby, cc and stdbuf. */
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { scenarioFolder } from '../support/scenario-folder.ts';
+import { scenarioFolder } from '../support/chaos/scenario-folder.ts';
 
 const untilDone = '{ run: until rm done; do sleep 0.1; done }';
 

@@ -15,8 +15,8 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { needsGit } from '../support/git.ts';
-import { isRunning } from '../support/processes.ts';
+import { needsGit } from '../support/machine/git.ts';
+import { isRunning } from '../support/machine/processes.ts';
 import { until } from '../support/until.ts';
 
 const root = join(import.meta.dirname, '../..');

@@ -3,7 +3,7 @@ import { chmodSync, cpSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { UserRuns } from '../support/user-runs.ts';
+import { UserRuns } from '../support/faults/user-runs.ts';
 
 const runs = new UserRuns();
 const stack = join(runs.home, 'stack');

@@ -7,10 +7,10 @@ import { Client } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { shellWord } from '../../src/base/shell-word.ts';
-import { apart, debianBase, inRoot } from '../support/debian-root.ts';
-import { canMakeHosts } from '../support/hosts.ts';
-import { programOnPath, realProgram } from '../support/real-etcd.ts';
+import { shellWord } from '../../src/base/shell/shell-word.ts';
+import { apart, debianBase, inRoot } from '../support/containers/debian-root.ts';
+import { canMakeHosts } from '../support/machine/hosts.ts';
+import { programOnPath, realProgram } from '../support/real-etcd/real-etcd.ts';
 
 const needed = ['debootstrap', 'buildah', 'rpm', 'go', 'cc', 'zip'];
 const canRun = canMakeHosts && needed.every((name) => programOnPath(name) !== null);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { findOnPath } from '../../src/supervisor/etcd/binary.ts';
-import { applications, scenarioOf } from '../support/chaos-applications.ts';
+import { applications, scenarioOf } from '../support/chaos/chaos-applications.ts';
 
 const bin = join(import.meta.dirname, '../../bin/clusterctl');
 

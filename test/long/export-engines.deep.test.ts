@@ -9,6 +9,7 @@ import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { readyMade } from '../../src/faults/remote/ready-made.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
 import {
   documentsIn,
   exportProject,
@@ -16,10 +17,9 @@ import {
   project,
   saveSnapshot,
   secretValue,
-} from '../support/exported-project.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { freePorts } from '../support/ports.ts';
-import { programOnPath } from '../support/real-etcd.ts';
+} from '../support/containers/exported-project.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { programOnPath } from '../support/real-etcd/real-etcd.ts';
 
 const patience = { timeout: 120_000, interval: 500 };
 /** Both engines read `$$` as `$`, and Compose prints it that way again. */

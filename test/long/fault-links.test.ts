@@ -1,8 +1,8 @@
 /** The truth table of links for five members, and a partition between them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TestClient } from '../support/client.ts';
-import { FaultRun } from '../support/fault-run.ts';
-import { provesEachLink, survivesLateMessages } from '../support/link-table.ts';
+import { TestClient } from '../support/clients/client.ts';
+import { FaultRun } from '../support/faults/fault-run.ts';
+import { provesEachLink, survivesLateMessages } from '../support/faults/link-table.ts';
 
 let run: FaultRun;
 beforeAll(async () => {

@@ -1,6 +1,6 @@
 /** A host that has run clusters of objects holds nothing of them. */
 import { expect, it } from 'vitest';
-import { measuredHost } from '../support/measured-host.ts';
+import { measuredHost } from '../support/clusters/measured-host.ts';
 
 it.skipIf(process.platform !== 'linux')(
   'fifty clusters in a row leak no member, handle, descriptor, thread, listener, memory or file (needs /proc)',

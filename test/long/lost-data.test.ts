@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import type { Cluster } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Run, workplace } from '../e2e/supervisor-harness.ts';
-import { membersOf } from '../support/calls.ts';
-import type { TestClient } from '../support/client.ts';
-import { clientOf, memberOf } from '../support/clusters.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { freePorts } from '../support/ports.ts';
-import { startWritten } from '../support/procfile.ts';
+import { membersOf } from '../support/clients/calls.ts';
+import type { TestClient } from '../support/clients/client.ts';
+import { clientOf, memberOf } from '../support/clusters/clusters.ts';
+import { startWritten } from '../support/clusters/procfile.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
 
 const place = workplace();
 

@@ -8,9 +8,9 @@ import { createInterface } from 'node:readline';
 import { setTimeout as passed } from 'node:timers/promises';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { flavours, hasMysqlServers, startMysql } from '../support/development-mysql.ts';
-import { freePorts } from '../support/ports.ts';
-import { staleRelay } from '../support/stale-relay.ts';
+import { staleRelay } from '../support/faults/stale-relay.ts';
+import { flavours, hasMysqlServers, startMysql } from '../support/isolation/development-mysql.ts';
+import { freePorts } from '../support/machine/ports.ts';
 import { until } from '../support/until.ts';
 
 const stuck = [

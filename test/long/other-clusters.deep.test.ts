@@ -1,6 +1,6 @@
 /** The examples of docs/guides/other-clusters.md get the same verdict in each of APPLICATION_ROUNDS rounds. The mended ones run once. */
 import { describe, it } from 'vitest';
-import { endsAsDocumented, otherClusters } from '../support/other-clusters.ts';
+import { endsAsDocumented, otherClusters } from '../support/clusters/other-clusters.ts';
 
 const rounds = Array.from({ length: Number(process.env['APPLICATION_ROUNDS'] ?? 10) }, (_, at) => at + 1);
 

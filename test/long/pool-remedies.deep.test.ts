@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { inProject } from '../interop/private-servers/test-project.ts';
-import { hasMysqlServers, startMysql } from '../support/development-mysql.ts';
-import { hasDevelopmentServers, startDevelopment } from '../support/development-servers.ts';
+import { hasMysqlServers, startMysql } from '../support/isolation/development-mysql.ts';
+import { hasDevelopmentServers, startDevelopment } from '../support/isolation/development-servers.ts';
 
 const jars = [
   'com.zaxxer:HikariCP:7.0.2',

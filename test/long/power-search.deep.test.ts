@@ -5,8 +5,8 @@ import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import type { Exploration, Finding } from '../../src/chaos/search/result.ts';
 import { chaosProject } from '../e2e/chaos/project.ts';
-import { flawedStoreFiles, powerLossData, setStoreFiles } from '../support/set-store.ts';
-import { whyNoTap } from '../support/tap.ts';
+import { flawedStoreFiles, powerLossData, setStoreFiles } from '../support/chaos/set-store.ts';
+import { whyNoTap } from '../support/faults/tap.ts';
 
 type Project = ReturnType<typeof chaosProject>;
 

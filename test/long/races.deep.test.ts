@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it, type TestContext, vi } from 'vitest';
 import { chaosProject } from '../e2e/chaos/project.ts';
-import { freePorts } from '../support/ports.ts';
+import { freePorts } from '../support/machine/ports.ts';
 
 /** SQL_DRIVERS is a node_modules folder with pg, mysql2 and ioredis. */
 const { SQL_DRIVERS = '', RACE_ROUNDS = '20' } = process.env;

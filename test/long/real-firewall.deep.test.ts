@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
 import { findOnPath } from '../../src/supervisor/etcd/binary.ts';
-import { freeBasePort } from '../support/ports.ts';
-import { UserRuns } from '../support/user-runs.ts';
+import { UserRuns } from '../support/faults/user-runs.ts';
+import { freeBasePort } from '../support/machine/ports.ts';
 
 const runs = new UserRuns();
 afterAll(() => runs.remove());

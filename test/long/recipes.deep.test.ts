@@ -1,7 +1,7 @@
 /** Runs the recipes of the manual. The recipes with containers are in test/engines. */
 import { it } from 'vitest';
 import { runPage } from '../manual/run-page.ts';
-import { needsGit } from '../support/git.ts';
+import { needsGit } from '../support/machine/git.ts';
 
 const recipe = (name: string) => `docs/guides/recipes/${name}.md`;
 

@@ -6,9 +6,9 @@
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { revocationsPerSecond } from '../../src/server/lease/primary.ts';
-import { TestMember } from '../support/member.ts';
+import { WatchReceiver } from '../support/clients/watch-receiver.ts';
+import { TestMember } from '../support/member/member.ts';
 import { until } from '../support/until.ts';
-import { WatchReceiver } from '../support/watch-receiver.ts';
 
 const scale = Number(process.env['SCALE'] ?? 0.05);
 const binary = process.env['SCALE_BINARY'];

@@ -8,13 +8,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
 import type { Random } from '../../src/base/ports.ts';
-import { seededRandom } from '../../src/base/prng.ts';
 import { amountOf, writesIn } from '../../src/chaos/atomic/writes.ts';
 import { storedFunctionIn } from '../../src/faults/protocols/sql/functions.ts';
 import { tokenize } from '../../src/faults/protocols/sql/tokens.ts';
 import { recorded } from '../faults/calls/recorded.ts';
-import { freePorts } from '../support/ports.ts';
+import { freePorts } from '../support/machine/ports.ts';
 import { until } from '../support/until.ts';
 
 type Server = 'postgres' | 'mariadb';

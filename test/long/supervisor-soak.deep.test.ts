@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFailed } from 'vitest';
-import { seededRandom } from '../../src/base/prng.ts';
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
 import type { RunStatus } from '../../src/supervisor/control/protocol.ts';
 import { type Installation, install, Run } from '../e2e/supervisor-harness.ts';

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, it, vi } from 'vitest';
-import { freePorts } from '../support/ports.ts';
-import { sweepTwins } from '../support/swept-twins.ts';
+import { sweepTwins } from '../support/chaos/swept-twins.ts';
+import { freePorts } from '../support/machine/ports.ts';
 
 const installations = '/usr/lib/postgresql';
 const packages = ['psycopg2', 'redis'].map((name) => `/usr/lib/python3/dist-packages/${name}`);

@@ -1,6 +1,6 @@
 /** Takes all lessons of the tour one after the other, on one cluster. */
 import { it } from 'vitest';
-import { leaderAmong, spareAmong, TourWalk } from '../support/tour.ts';
+import { leaderAmong, spareAmong, TourWalk } from '../support/clusters/tour.ts';
 
 it('every lesson notices its action, and takes the answer that the members give', async () => {
   await using tour = new TourWalk();

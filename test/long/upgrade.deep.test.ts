@@ -1,13 +1,13 @@
 /** A cluster's way from 3.6 to 3.7 and back while clients write, and RangeStream for etcd's own client. */
 import type { Cluster, RestartOptions } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { call } from '../support/calls.ts';
-import { memberOf } from '../support/clusters.ts';
-import { startCluster } from '../support/lenient-cluster.ts';
-import { bundledEtcd, TestMember } from '../support/member.ts';
-import { freePorts } from '../support/ports.ts';
-import { realProgram, run } from '../support/real-etcd.ts';
-import { hashesOf, WriteLoad } from '../support/write-load.ts';
+import { call } from '../support/clients/calls.ts';
+import { hashesOf, WriteLoad } from '../support/clients/write-load.ts';
+import { memberOf } from '../support/clusters/clusters.ts';
+import { startCluster } from '../support/clusters/lenient-cluster.ts';
+import { freePorts } from '../support/machine/ports.ts';
+import { bundledEtcd, TestMember } from '../support/member/member.ts';
+import { realProgram, run } from '../support/real-etcd/real-etcd.ts';
 
 const [real36 = '', real37 = '', etcdctl = ''] = ['etcd', 'etcd-next', 'etcdctl-next'].map(
   (name) => realProgram(name) ?? '',

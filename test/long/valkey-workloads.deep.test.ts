@@ -1,7 +1,7 @@
 /** Real Valkey as a queue and as a lock, with and without persistence. VALKEY_SERVER=redis-server tests Redis. */
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { scenarioFolder } from '../support/scenario-folder.ts';
+import { scenarioFolder } from '../support/chaos/scenario-folder.ts';
 
 const server = process.env['VALKEY_SERVER'] ?? 'valkey-server';
 const client = String.raw`import { connect } from 'node:net';

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { project } from '../e2e/supervisor-project.ts';
-import { needsGit } from '../support/git.ts';
+import { needsGit } from '../support/machine/git.ts';
 
 const here = project();
 

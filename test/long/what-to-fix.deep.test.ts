@@ -11,7 +11,7 @@ import {
   hasDevelopmentServers,
   postgresPrograms,
   startDevelopment,
-} from '../support/development-servers.ts';
+} from '../support/isolation/development-servers.ts';
 
 /** The name of each fix in shop.py, and the item that it mends. */
 const fixes = [

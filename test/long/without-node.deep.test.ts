@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { runPage } from '../manual/run-page.ts';
-import { programOnPath } from '../support/real-etcd.ts';
+import { programOnPath } from '../support/real-etcd/real-etcd.ts';
 
 const root = join(import.meta.dirname, '../..');
 const needed = ['go', 'python3', 'cc', 'zip'];

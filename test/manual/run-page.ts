@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writ
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { execa } from 'execa';
-import { freeBasePort, freeClientPort } from '../support/ports.ts';
+import { freeBasePort, freeClientPort } from '../support/machine/ports.ts';
 
 const root = join(import.meta.dirname, '../..');
 

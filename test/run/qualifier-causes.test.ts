@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { isQualifier, type Notice } from '../../src/base/notice.ts';
-import { type QualifierCode, qualifier } from '../../src/base/qualifier.ts';
+import { isQualifier, type Notice } from '../../src/base/notices/notice.ts';
+import { type QualifierCode, qualifier } from '../../src/base/notices/qualifier.ts';
 import { err, ok } from '../../src/base/result.ts';
 import * as bind from '../../src/base/system/bind.ts';
 import { ProxyThread } from '../../src/faults/proxy/thread.ts';
@@ -25,7 +25,7 @@ import * as cPrograms from '../../src/run/programs/c-program.ts';
 import { planRun } from '../../src/run/project/plan.ts';
 import { reportAll } from '../../src/run/report.ts';
 import type { Run } from '../../src/run/run.ts';
-import { freePorts } from '../support/ports.ts';
+import { freePorts } from '../support/machine/ports.ts';
 
 type Files = Readonly<Record<string, string>>;
 

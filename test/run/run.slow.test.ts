@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { type Notice, noticeText } from '../../src/base/notice.ts';
+import { type Notice, noticeText } from '../../src/base/notices/notice.ts';
 import { system } from '../../src/base/system/system.ts';
 import { openRun } from '../../src/run/open-run.ts';
 import { defaultOptions, type RunOptions } from '../../src/run/options.ts';
@@ -19,7 +19,7 @@ import { defaultHistoryLimits, historyFolder } from '../../src/supervisor/histor
 import { HistoryReader } from '../../src/supervisor/history/reader.ts';
 import { Output } from '../../src/supervisor/output/output.ts';
 import { isAlive } from '../../src/supervisor/process/alive.ts';
-import { withoutAirPlay } from '../support/processes.ts';
+import { withoutAirPlay } from '../support/machine/processes.ts';
 import { until } from '../support/until.ts';
 
 const timeoutMs = 10_000;

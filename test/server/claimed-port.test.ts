@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { ClaimedPort } from '../../src/server/claimed-port.ts';
 import { parseUrls } from '../../src/server/config/urls.ts';
 import { listenHosts } from '../../src/server/listen-host.ts';
-import { freePorts } from '../support/ports.ts';
+import { freePorts } from '../support/machine/ports.ts';
 
 it('localhost is its IPv4 address, whatever the hosts file lists first', async () => {
   const six = { address: '::1', family: 6 };

@@ -1,6 +1,6 @@
 /** What the metrics of a member show. The disk is simulated, and the leader is a list of entries. */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { seededRandom } from '../../src/base/prng.ts';
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
 import { confChangeType, emptyConfState } from '../../src/etcd/proto/raftpb.ts';
 import type { NewCluster } from '../../src/server/cluster/bootstrap.ts';
 import { formatId } from '../../src/server/cluster/ids.ts';
@@ -9,8 +9,15 @@ import type { MemberMetrics } from '../../src/server/member/member-metrics.ts';
 import { measureMember, memberMetrics } from '../../src/server/metric-hooks.ts';
 import { type AllMetrics, createMetrics } from '../../src/server/metrics/scrape.ts';
 import { SimDisk } from '../simulator/world/disk.ts';
-import { confChange } from '../support/applied-state.ts';
-import { heartbeatMs, layOutMember, leaderTerm, SimMember, simCluster, simConfig } from '../support/sim-member.ts';
+import { confChange } from '../support/member/applied-state.ts';
+import {
+  heartbeatMs,
+  layOutMember,
+  leaderTerm,
+  SimMember,
+  simCluster,
+  simConfig,
+} from '../support/member/sim-member.ts';
 
 let cluster: NewCluster;
 let metrics: AllMetrics;

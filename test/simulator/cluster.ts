@@ -3,8 +3,8 @@
  * founders are spares, which join when a member is added.
  */
 
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
 import type { Random } from '../../src/base/ports.ts';
-import { seededRandom } from '../../src/base/prng.ts';
 import { putRequest } from '../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { alarmAction, alarmRequest } from '../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import { internalField } from '../../src/etcd/proto/raft-internal.ts';
@@ -13,7 +13,7 @@ import { type Recovery, shortcutsOf } from '../../src/etcd/recovery.ts';
 import type { MemberRecord } from '../../src/server/cluster/member.ts';
 import type { EtcdConfig } from '../../src/server/config/config.ts';
 import type { LocalMember } from '../../src/server/member/member.ts';
-import { encodePutRequest } from '../support/kv-requests.ts';
+import { encodePutRequest } from '../support/member/kv-requests.ts';
 import { Checks } from './checks/checks.ts';
 import { describeMessage, type TraceEvent } from './diagram.ts';
 import type { Scenario, Target } from './scenario.ts';

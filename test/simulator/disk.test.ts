@@ -1,7 +1,7 @@
 /** The simulated disk judges storage code. These tests judge the disk itself, by what POSIX promises and what it does not. */
 import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
 import type { DiskFile } from '../../src/base/ports.ts';
-import { seededRandom } from '../../src/base/prng.ts';
 import { SimDisk, type SimDiskOptions } from './world/disk.ts';
 
 const path = '/d/file';

@@ -1,7 +1,7 @@
 /** Runs a scenario: faults and clients for a while. Then everything is healed, and the cluster must agree and continue. */
 import { setImmediate } from 'node:timers/promises';
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
 import type { Random } from '../../src/base/ports.ts';
-import { seededRandom } from '../../src/base/prng.ts';
 import { hasCompacted } from './checks/state-checks.ts';
 import { Clients } from './clients/clients.ts';
 import { LockClients } from './clients/lock-clients.ts';

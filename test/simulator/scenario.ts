@@ -3,8 +3,8 @@
  * times. [pure]
  */
 
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
 import type { Random } from '../../src/base/ports.ts';
-import { seededRandom } from '../../src/base/prng.ts';
 import type { Recovery } from '../../src/etcd/recovery.ts';
 import type { RaftLimits } from '../../src/server/raft/state.ts';
 import {

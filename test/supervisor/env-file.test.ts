@@ -6,7 +6,7 @@ import { formatProblem } from '../../src/base/files/problem.ts';
 import { effective, mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
 import { parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
 import type { EnvRules } from '../../src/supervisor/env-file/rules.ts';
-import { cpuMsOf } from '../support/cpu-time.ts';
+import { cpuMsOf } from '../support/machine/cpu-time.ts';
 
 const cases = fileURLToPath(new URL('../testdata/procfile/', import.meta.url));
 

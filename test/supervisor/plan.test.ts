@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { displayWidth } from '../../src/base/display-width.ts';
+import { displayWidth } from '../../src/base/text/display-width.ts';
 import { ephemeralPortMin, memberEnv, peerScheme, portCandidates } from '../../src/supervisor/etcd/members.ts';
 import { instancesMax, parseFormation } from '../../src/supervisor/formation.ts';
 import { type PlanOptions, planMembers, planProcesses, programOf } from '../../src/supervisor/plan.ts';

@@ -1,7 +1,7 @@
 /** Seeded sequences of commands, exits and changed files. What the user may expect is kept here, apart from what the supervisor believes. */
 import { strict as assert } from 'node:assert';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { seededRandom } from '../../src/base/prng.ts';
+import { seededRandom } from '../../src/base/algorithms/prng.ts';
 import { ok } from '../../src/base/result.ts';
 import type { ControlCommand } from '../../src/supervisor/control/protocol.ts';
 import { withDependencies } from '../../src/supervisor/dependency-order.ts';

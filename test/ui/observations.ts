@@ -13,7 +13,7 @@ import {
   type ProcessFacts,
   type RunEvent,
 } from '../../src/supervisor/observe/model.ts';
-import { cutLinks } from '../support/fault-links.ts';
+import { cutLinks } from '../support/faults/fault-links.ts';
 
 /** 2026-11-22 12:00:00 UTC. */
 export const startMs = Date.UTC(2026, 10, 22, 12, 0, 0);

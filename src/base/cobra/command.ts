@@ -4,7 +4,7 @@
  */
 import { goQuote } from '../go/quote.ts';
 import { err, ok, type Result } from '../result.ts';
-import { editDistance } from '../suggest.ts';
+import { editDistance } from '../text/suggest.ts';
 import { boolFlag, type FlagTable } from './flags.ts';
 import { flagOfLetter, isSwitch } from './parse-flags.ts';
 

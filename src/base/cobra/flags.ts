@@ -2,10 +2,11 @@
  * The kinds of flags that etcdctl, etcdutl and etcd's proxies have: how their text is read, and how values are shown. All as in pflag, Go's package for
  * flags with two dashes. A member uses other rules (`base/go/flags.ts`).
  */
-import { Duration, parseDuration } from '../duration.ts';
+
 import { parseGoBool, parseGoInt, parseGoUint } from '../go/number.ts';
 import { goQuote } from '../go/quote.ts';
 import { err, ok, type Result } from '../result.ts';
+import { Duration, parseDuration } from '../text/duration.ts';
 
 export interface Flag<T> {
   /** pflag's name of the type, which help pages show. */

@@ -2,9 +2,9 @@
  * Reads YAML as etcd reads its configuration file. Go's YAML parser turns it into JSON, and its fields are then found regardless of case.
  */
 import type { Scalar } from 'yaml';
-import { findUndecoded } from '../decode-text.ts';
 import { parseGoInt, parseGoUint } from '../go/number.ts';
 import { err, ok, type Result } from '../result.ts';
+import { findUndecoded } from '../text/decode-text.ts';
 import { YamlText } from './yaml.ts';
 
 /** Returns the values. Integers are bigints, and keys are in lower case. The error is for people, and names the line. */

@@ -1,6 +1,6 @@
 /** Reads files line by line, so that their size does not matter. */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { textOfBytes } from '../byte-text.ts';
+import { textOfBytes } from '../text/byte-text.ts';
 
 const chunkBytes = 64 * 1024;
 const lineFeed = 0x0a;

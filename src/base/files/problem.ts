@@ -1,6 +1,6 @@
 /** An error in a user's file, with its position. Problems are collected, never thrown, and share one format. */
-import { type Notice, noticeText } from '../notice.ts';
-import { atPlace, type QualifierCode, qualifier } from '../qualifier.ts';
+import { type Notice, noticeText } from '../notices/notice.ts';
+import { atPlace, type QualifierCode, qualifier } from '../notices/qualifier.ts';
 
 export type Problem = Description & Severity;
 

@@ -6,7 +6,7 @@
  */
 import type { Readable } from 'node:stream';
 import { err, ok, type Result } from '../result.ts';
-import { runShell } from '../shell.ts';
+import { runShell } from '../shell/shell.ts';
 import { textBytesMax, tooLong } from './text-file.ts';
 
 /** Ends when its standard input does. A `cat` that outlived this process would take the next text of the writer. */

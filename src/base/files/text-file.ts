@@ -1,6 +1,6 @@
 /** Reads a user's file up to a size limit, so that a wrong file name costs neither time nor memory. */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { type DecodedText, decodeText } from '../decode-text.ts';
+import { type DecodedText, decodeText } from '../text/decode-text.ts';
 
 /** The default limit, far above any Procfile or env file: Linux limits an environment to 2 MiB. */
 export const textBytesMax = 4 * 1024 * 1024;

@@ -1,7 +1,7 @@
 /** Turns the nodes of a YAML document into values for programs, including aliases and merged maps. */
 import { type Alias, isAlias, isMap, isScalar, isSeq, type Node, type Pair, type Scalar } from 'yaml';
-import { findUndecoded } from '../decode-text.ts';
 import { err, ok, type Result } from '../result.ts';
+import { findUndecoded } from '../text/decode-text.ts';
 
 /** The most values that aliases may repeat. Each repetition counts. */
 const repeatedMax = 100_000;

@@ -3,8 +3,9 @@
  * of Go's flag package. `-x` and `--x` are the same, and so are `--x=v` and `--x v`. A boolean takes its value only after `=`. The first
  * word that is not a flag, or `--`, ends the flags.
  */
-import { Duration, parseDuration } from '../duration.ts';
+
 import { err, ok, type Result } from '../result.ts';
+import { Duration, parseDuration } from '../text/duration.ts';
 import { parseGoBool, parseGoInt, parseGoUint } from './number.ts';
 import { goQuote } from './quote.ts';
 

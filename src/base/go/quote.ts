@@ -1,6 +1,6 @@
 /** Quotes strings as Go's %q does. They occur in error texts that operators and tests compare. */
-import { sequenceBytes, sequenceCode } from '../byte-text.ts';
-import { shortened } from '../shortened.ts';
+import { sequenceBytes, sequenceCode } from '../text/byte-text.ts';
+import { shortened } from '../text/shortened.ts';
 import { isPrintable } from './printable.ts';
 
 const namedEscapes: Readonly<Record<string, string>> = {

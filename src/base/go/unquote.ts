@@ -1,5 +1,5 @@
 /** Reads string literals of Go: in double quotes with escapes, or in back quotes without. */
-import { bytesOfText, textOfBytes } from '../byte-text.ts';
+import { bytesOfText, textOfBytes } from '../text/byte-text.ts';
 
 export interface Unquoted {
   readonly value: string;

@@ -1,7 +1,7 @@
 /** Starts another of clusterctl's programs as `scripts/node.sh` does: with CLUSTERCTL_NODE_OPTIONS, and without the user's NODE_OPTIONS. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import type { EnvironmentVariables } from '../environment-variables.ts';
+import type { EnvironmentVariables } from '../shell/environment-variables.ts';
 import { closedDebuggerFlags } from './debugger.ts';
 import { isNode, nodeMajorMin, savedOptionsVariable } from './node.ts';
 

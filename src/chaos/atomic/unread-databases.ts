@@ -1,6 +1,6 @@
 /** Finds the databases whose whole connection is unreadable. A comparison that leaves one out must not pass. Pure. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { expectRemedy } from '../../faults/protocols/write-reader.ts';
 import { protocolOfScheme } from '../../supervisor/services/protocols.ts';
 import type { Service } from '../../supervisor/services/service.ts';

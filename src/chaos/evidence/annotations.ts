@@ -1,7 +1,7 @@
 /** Writes the failures of a scenario as workflow commands, which GitHub Actions shows at their lines of the file. Pure. */
 
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { plainText } from '../../base/plain-text.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import type { ScenarioResult } from '../result/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { type Cause, causeNotes, distinctCausesOf } from './causes.ts';

@@ -1,6 +1,6 @@
 /** Draws the calls of an action as a sequence diagram. Pure. */
-import { counted } from '../../base/english.ts';
-import { abridged } from '../../base/shortened.ts';
+import { counted } from '../../base/text/english.ts';
+import { abridged } from '../../base/text/shortened.ts';
 import type { CallPhase } from '../../faults/model/call.ts';
 import type { CallSequence, SequenceCall } from '../result/call-sequence.ts';
 import { type WriteComparison, writesText } from '../result/write-comparison.ts';

@@ -1,8 +1,8 @@
 /** Says why a scenario has not passed, and how to run it again. All reports begin with this. Pure. */
 
-import { shellWord } from '../../base/shell-word.ts';
-import { abridged } from '../../base/shortened.ts';
-import { maskPasswords } from '../../base/shown-url.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
+import { abridged } from '../../base/text/shortened.ts';
+import { maskPasswords } from '../../base/text/shown-url.ts';
 import { holderClauses } from '../../faults/model/used-member.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import {

@@ -8,8 +8,8 @@
  *   77932.700  ┬  c191 at n3  read k18  (line 2084)
  *   78049.105  ┴  c191 at n3  → "193"
  */
-import { counted } from '../../base/english.ts';
-import { abridged } from '../../base/shortened.ts';
+import { counted } from '../../base/text/english.ts';
+import { abridged } from '../../base/text/shortened.ts';
 import { inTerm } from '../../supervisor/observe/event-text.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import type { WitnessEntry } from '../history/verdict.ts';

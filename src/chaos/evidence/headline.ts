@@ -1,6 +1,7 @@
 /** What the headlines of all reports add to a verdict. Pure. */
-import { counted } from '../../base/english.ts';
-import type { Qualifier } from '../../base/qualifier.ts';
+
+import type { Qualifier } from '../../base/notices/qualifier.ts';
+import { counted } from '../../base/text/english.ts';
 
 /** Returns a text such as ` · 2 warnings, 1 of them accepted`, or nothing. */
 export function warningsClause(qualifiers: readonly Qualifier[]): string {

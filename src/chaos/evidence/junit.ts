@@ -1,7 +1,7 @@
 /** Writes the result of a scenario as JUnit XML, which every CI system reads. Pure. */
 
-import { plainText } from '../../base/plain-text.ts';
-import { qualifierLine } from '../../base/qualifier.ts';
+import { qualifierLine } from '../../base/notices/qualifier.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import {
   type CheckResult,

@@ -2,7 +2,7 @@
  * Sums up a history over time: how many requests were answered, failed or left open, and how long answers took. The memory that this takes
  * depends neither on the length of the history nor on the order of its lines. Pure.
  */
-import { parseObject } from '../../base/json-check.ts';
+import { parseObject } from '../../base/json/json-check.ts';
 import { operationsOf } from '../history/workloads/history.ts';
 
 export interface LoadBucket {

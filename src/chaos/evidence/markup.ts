@@ -1,5 +1,5 @@
 /** Builds HTML out of templates in which every text stays text. Pure. */
-import { plainText } from '../../base/plain-text.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 
 /** Text that is HTML already. Only `html` and `trusted` make it. */
 export class Markup {

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Redactor } from '../../base/redactor.ts';
+import type { Redactor } from '../../base/notices/redactor.ts';
 import { tryOr } from '../../base/try-or.ts';
 
 const chunkBytes = 1024 * 1024;

@@ -1,6 +1,6 @@
 /** Draws the run over time: who led, faults, which processes were running, probes, throughput and latency. Pure. */
 
-import { counted } from '../../base/english.ts';
+import { counted } from '../../base/text/english.ts';
 import type { Span } from '../result/result.ts';
 import type { LoadBucket, LoadSeries } from './load-series.ts';
 import { html, type Markup } from './markup.ts';

@@ -2,9 +2,9 @@
 
 import { createHash } from 'node:crypto';
 import { basename, dirname } from 'node:path';
-import { counted, firstOf } from '../../base/english.ts';
-import { qualifierLine } from '../../base/qualifier.ts';
+import { qualifierLine } from '../../base/notices/qualifier.ts';
 import { platformText } from '../../base/system/platform.ts';
+import { counted, firstOf } from '../../base/text/english.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { WitnessEntry } from '../history/verdict.ts';
 import { raceLines } from '../result/race.ts';

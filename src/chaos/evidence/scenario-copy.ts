@@ -9,7 +9,7 @@ import {
   maskEnvFlags,
   maskPasswords,
   passwordsIn,
-} from '../../base/shown-url.ts';
+} from '../../base/text/shown-url.ts';
 
 const mask = '***';
 const variable = /^(?:\w+[ :])?\$\{?[A-Z_]\w*\}?$/;

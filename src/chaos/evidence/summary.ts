@@ -1,8 +1,8 @@
 /** Writes the result of a scenario for the page of a CI job, in Markdown. Pure. */
 
-import { counted } from '../../base/english.ts';
-import { plainText } from '../../base/plain-text.ts';
-import { qualifierText } from '../../base/qualifier.ts';
+import { qualifierText } from '../../base/notices/qualifier.ts';
+import { counted } from '../../base/text/english.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { leaderChanges } from '../../supervisor/observe/leader-timeline.ts';
 import { timeAxis } from '../history/time-axis.ts';

@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readLines } from '../../base/files/lines.ts';
-import type { Redacted } from '../../base/redactor.ts';
+import type { Redacted } from '../../base/notices/redactor.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { runClock } from '../clock.ts';
 import { type RecordedRun, readRecording } from '../recording/read.ts';

@@ -1,6 +1,6 @@
 /** Parses and checks an etcd, workload or Jepsen history. The first line determines the format. */
 import type { Problem } from '../../base/files/problem.ts';
-import { parseObject } from '../../base/json-check.ts';
+import { parseObject } from '../../base/json/json-check.ts';
 import type { Result } from '../../base/result.ts';
 import { checkHistory } from './etcd/check.ts';
 import { History } from './etcd/history.ts';

@@ -3,10 +3,10 @@
  * placeholder value, so that one pass finds every error in a file.
  */
 
-import { listed } from '../../base/english.ts';
-import type { JsonObject } from '../../base/json-check.ts';
-import { isObject } from '../../base/json-check.ts';
-import { abridged } from '../../base/shortened.ts';
+import type { JsonObject } from '../../base/json/json-check.ts';
+import { isObject } from '../../base/json/json-check.ts';
+import { listed } from '../../base/text/english.ts';
+import { abridged } from '../../base/text/shortened.ts';
 
 /** Receives the error in a field, such as `kvs[2].value`, and how to correct it. */
 export type Report = (field: string, message: string) => void;

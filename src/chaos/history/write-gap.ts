@@ -1,5 +1,5 @@
 /** Finds the longest time in which no write was acknowledged. */
-import { Duration } from '../../base/duration.ts';
+import { Duration } from '../../base/text/duration.ts';
 import type { CheckLimits, Verdict, WitnessEntry } from './verdict.ts';
 
 export interface Writes<Write> {

@@ -1,6 +1,6 @@
 /** Compares two overlapping executions with controls, in which the same executions follow each other. Pure. */
 
-import { counted } from '../../base/english.ts';
+import { counted } from '../../base/text/english.ts';
 import { withExpiries, withOperations } from '../atomic/classify.ts';
 import { isIncidental, roleByName } from '../atomic/default-answers.ts';
 import type { WriteFacts } from '../atomic/model.ts';

@@ -1,6 +1,6 @@
 /** Records what a supervisor sees of a run, while the run goes on. */
 
-import type { Redactor } from '../../base/redactor.ts';
+import type { Redactor } from '../../base/notices/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';

@@ -2,7 +2,7 @@
  * Completes the facts in the recordings of earlier releases. Some of them were only part of a text then. Those texts never
  * change again, so this is the one place that takes them apart. Pure.
  */
-import { parseDuration } from '../../base/duration.ts';
+import { parseDuration } from '../../base/text/duration.ts';
 import type { FaultFacts, FaultLink } from '../../supervisor/observe/model.ts';
 import type { Exit } from '../../supervisor/process/machine.ts';
 

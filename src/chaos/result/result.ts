@@ -1,6 +1,6 @@
 /** The result of a scenario. Reports are made from this result, which `result.json` contains. */
 
-import type { Qualifier } from '../../base/qualifier.ts';
+import type { Qualifier } from '../../base/notices/qualifier.ts';
 import type { Platform } from '../../base/system/platform.ts';
 import type { Aftermath, Holder } from '../../supervisor/observe/model.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';

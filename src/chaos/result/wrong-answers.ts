@@ -1,6 +1,6 @@
 /** The wrong answers that a fault or a limit has excused. Only the user knows whether they are bugs. Pure. */
-import { counted } from '../../base/english.ts';
-import { quoted } from '../../base/shortened.ts';
+import { counted } from '../../base/text/english.ts';
+import { quoted } from '../../base/text/shortened.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';
 
 const examplesMax = 3;

@@ -6,7 +6,7 @@ import {
   rowOf,
   underPolicy,
   type WarningPolicy,
-} from '../../base/qualifier.ts';
+} from '../../base/notices/qualifier.ts';
 import { shortfallText, totalCounts } from '../history/coverage.ts';
 import type { CheckKind, CheckReport, CheckResult, ScenarioResult } from '../result/result.ts';
 import { concernOf } from '../result/result.ts';

@@ -1,9 +1,9 @@
 /** Performs a scenario on a run that is open: starts everything, carries out the steps, heals, and judges. */
 
 import { join } from 'node:path';
+import { asHint, qualifier, rowOf } from '../../base/notices/qualifier.ts';
+import type { Redacted } from '../../base/notices/redactor.ts';
 import type { Clock } from '../../base/ports.ts';
-import { asHint, qualifier, rowOf } from '../../base/qualifier.ts';
-import type { Redacted } from '../../base/redactor.ts';
 import type { EtcdUse } from '../../faults/model/etcd-use.ts';
 import { meshOf, namesOf } from '../../faults/model/link-resolver.ts';
 import { realAddressProblem } from '../../faults/planning/dry-run.ts';

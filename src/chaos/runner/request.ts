@@ -1,7 +1,7 @@
 /** Everything that a scenario needs to run. */
 
 import { join } from 'node:path';
-import type { Redacted, Redactor } from '../../base/redactor.ts';
+import type { Redacted, Redactor } from '../../base/notices/redactor.ts';
 import type { Report } from '../../run/report.ts';
 import type { Run } from '../../run/run.ts';
 import type { StateCaption } from '../recording/format.ts';

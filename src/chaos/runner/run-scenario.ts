@@ -6,8 +6,8 @@
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { qualifier } from '../../base/qualifier.ts';
-import type { Redacted } from '../../base/redactor.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
+import type { Redacted } from '../../base/notices/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { closeQuickly, withHeadlessRun } from '../../run/headless.ts';

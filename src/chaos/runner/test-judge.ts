@@ -3,8 +3,8 @@
  * applies the rules of scenarios to what the run can see of such a test.
  */
 
+import { type Qualifier, qualifier, qualifiersOf } from '../../base/notices/qualifier.ts';
 import type { Clock } from '../../base/ports.ts';
-import { type Qualifier, qualifier, qualifiersOf } from '../../base/qualifier.ts';
 import { aftermathOf } from '../../faults/model/read-only-calls.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';

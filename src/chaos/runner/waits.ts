@@ -1,7 +1,7 @@
 /** The waits of `base`, without their fallback to real time: a wait on another clock would break simulated searches. */
-import { withDeadline as baseWithDeadline } from '../../base/deadline.ts';
-import { pause as basePause } from '../../base/pause.ts';
-import { pollUntil as basePollUntil, type Polling } from '../../base/poll-until.ts';
+import { withDeadline as baseWithDeadline } from '../../base/async/deadline.ts';
+import { pause as basePause } from '../../base/async/pause.ts';
+import { pollUntil as basePollUntil, type Polling } from '../../base/async/poll-until.ts';
 import type { Clock } from '../../base/ports.ts';
 import type { Result } from '../../base/result.ts';
 

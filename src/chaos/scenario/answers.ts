@@ -1,5 +1,5 @@
 /** What a user can say about the writes of an atomic action. Pure. */
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 
 /** By their keys in `atomic`. Each `meaning` completes "This table, key or request". */
 export const answerTable = {

@@ -1,7 +1,7 @@
 /** The schema of each kind of load, and the keys that a workload adds to `expect`. */
 
 import * as z from 'zod';
-import { listed } from '../../base/english.ts';
+import { listed } from '../../base/text/english.ts';
 import { duration } from '../../supervisor/config/value-schemas.ts';
 import { commandError, headersSchema, jsonSchema } from '../../supervisor/ready/check-schema.ts';
 import { anomalies, consistencies, operationsOf, workloads } from '../history/workloads/history.ts';

@@ -1,6 +1,6 @@
 /** The states of single members that a step can wait for, such as `b is leader`. Pure. */
 
-import { listed } from '../../base/english.ts';
+import { listed } from '../../base/text/english.ts';
 import type { RefusalReason } from '../../etcd/admin-protocol.ts';
 import type { MemberReports } from '../../faults/elections/contest.ts';
 import type { MemberFacts } from '../../supervisor/observe/model.ts';

@@ -2,8 +2,8 @@
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { shellWord, shellWords } from '../../base/shell-word.ts';
-import { maskEnvFlags } from '../../base/shown-url.ts';
+import { shellWord, shellWords } from '../../base/shell/shell-word.ts';
+import { maskEnvFlags } from '../../base/text/shown-url.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
 import { isHold } from '../../faults/model/call.ts';
 import { delayMaxMs } from '../../faults/model/words.ts';

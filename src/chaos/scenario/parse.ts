@@ -6,7 +6,7 @@ import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReadScalar } from '../../base/files/yaml-values.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandKeysAt } from '../../faults/remote/read-commands.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';

@@ -1,6 +1,6 @@
 /** Writes a scenario from what has happened in a run, so that it can be repeated. Pure. */
 
-import { shellWords } from '../../base/shell-word.ts';
+import { shellWords } from '../../base/shell/shell-word.ts';
 import { formatMs } from '../../faults/model/words.ts';
 import { formatFault, parseFault } from '../../faults/planning/parse.ts';
 import { retarget, targetsOf } from '../../faults/planning/plan.ts';

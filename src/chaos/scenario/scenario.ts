@@ -3,7 +3,7 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import type { QualifierCode, WarningPolicy } from '../../base/qualifier.ts';
+import type { QualifierCode, WarningPolicy } from '../../base/notices/qualifier.ts';
 import type { Recovery } from '../../etcd/recovery.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';

@@ -2,9 +2,10 @@
  * Makes a scenario's random choices: which steps run, how long they take, and which members they hit. The same seed and
  * the same members always give the same schedule. Pure.
  */
+
+import { seededRandom } from '../../base/algorithms/prng.ts';
 import { unreachable } from '../../base/assert.ts';
 import type { Random } from '../../base/ports.ts';
-import { seededRandom } from '../../base/prng.ts';
 import { formatMs } from '../../faults/model/words.ts';
 import { formatFault } from '../../faults/planning/parse.ts';
 import { targetsOf } from '../../faults/planning/plan.ts';

@@ -5,7 +5,7 @@
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { allStatements, parseShell, type ShellCommand, type Statement } from '../../base/shell-syntax.ts';
+import { allStatements, parseShell, type ShellCommand, type Statement } from '../../base/shell/shell-syntax.ts';
 import { checksIn, leavesOf } from './references.ts';
 import type { Scenario } from './scenario.ts';
 

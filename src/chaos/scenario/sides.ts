@@ -1,5 +1,5 @@
 /** Finds out which etcds can still agree on something, given who runs and which links are cut. Pure. */
-import { electorate } from '../../base/quorum.ts';
+import { electorate } from '../../base/algorithms/quorum.ts';
 import { electorateOf } from '../../supervisor/observe/cluster-progress.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import { isEtcd, type Observation } from '../../supervisor/observe/model.ts';

@@ -1,6 +1,6 @@
 /** Gives the line to write for a step from memory, such as `kill: leader`. The wrong forms stay errors. Pure. */
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { valueAt } from '../../base/json-value.ts';
+import { valueAt } from '../../base/json/json-value.ts';
 import { parseFault } from '../../faults/planning/parse.ts';
 import { type FaultCommand, faultKinds, verbOf } from '../../faults/table.ts';
 

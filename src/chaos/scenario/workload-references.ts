@@ -1,6 +1,7 @@
 /** Finds where a workload refers to a node or a variable that its run will not have. Pure. */
-import { referencedVariables } from '../../base/expand.ts';
+
 import type { Complaint } from '../../base/files/checked-yaml.ts';
+import { referencedVariables } from '../../base/shell/expand.ts';
 import { declaredClusters, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import { type HttpTemplate, keyVariable, templateSyntax, type WorkloadPlan } from '../load/workloads/plan.ts';
 

@@ -1,6 +1,6 @@
 /** Ends a search whose application calls another machine, which its actions could fill with test data and mails. */
 import { lookup } from 'node:dns/promises';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import {
   type AllowedHost,
   allowedHosts,

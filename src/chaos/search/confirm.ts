@@ -5,7 +5,7 @@
  * simpler trial is discarded if it fails less often than the original. A repetition starts only if it can finish.
  */
 
-import { SerialQueue } from '../../base/serial-queue.ts';
+import { SerialQueue } from '../../base/async/serial-queue.ts';
 import { precedesFaults, type Ran } from './lab.ts';
 import type { Failure, Phase, Sighting } from './phase.ts';
 import { isSameData, sightedSymptoms } from './sighted-symptoms.ts';

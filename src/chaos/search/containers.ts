@@ -1,7 +1,7 @@
 /** What a search does about entries that run containers. Pure. */
 import { resolve } from 'node:path';
-import { listed } from '../../base/english.ts';
 import { isWithin } from '../../base/paths.ts';
+import { listed } from '../../base/text/english.ts';
 import { hostPath } from '../../supervisor/containers/container.ts';
 import { isEmptiedAtExit, keepDataAdvice } from '../../supervisor/containers/container-data.ts';
 import { hasContainers } from '../../supervisor/participant.ts';

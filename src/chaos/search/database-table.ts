@@ -1,5 +1,5 @@
 /** The table of a search with a row for each database, and a column for each of its faults. Pure. */
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import { html, type Markup } from '../evidence/markup.ts';
 import { anchorOf, itemOf, itemsOf } from './items.ts';
 import { type DatabaseCell, databaseFaultTitles, type Exploration, trialMarks } from './result.ts';

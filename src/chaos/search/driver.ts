@@ -1,5 +1,5 @@
 /** What the engine needs from the code that runs the trials of one phase. Pure. */
-import { textsOf } from '../../base/qualifier.ts';
+import { textsOf } from '../../base/notices/qualifier.ts';
 import { causesOf } from '../evidence/causes.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { Causes } from './causes.ts';

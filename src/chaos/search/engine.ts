@@ -3,7 +3,7 @@
  * stacks.
  */
 
-import { lenientPolicy, type Qualifier, qualifiersOf } from '../../base/qualifier.ts';
+import { lenientPolicy, type Qualifier, qualifiersOf } from '../../base/notices/qualifier.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { type Consistency, consistencies } from '../history/workloads/history.ts';
 import type { ReportedTopology } from '../topology.ts';

@@ -1,5 +1,5 @@
 /** Says what a failure does to the application, and how to fix it. Pure. `items.ts` groups the findings by their fixes. */
-import { listed } from '../../base/english.ts';
+import { listed } from '../../base/text/english.ts';
 import type { RaceCode } from '../result/race.ts';
 import { type WriteComparison, type WriteCount, writesText } from '../result/write-comparison.ts';
 import { projectFolderOf } from '../topology.ts';

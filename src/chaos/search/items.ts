@@ -4,7 +4,7 @@
  * Example: the worker crashes in eight trials, with three different errors. Each of its findings has a scenario, but one
  * change mends them all, so they are one item with eight triggers. Any finding without a shared fix is an item by itself.
  */
-import { counted } from '../../base/english.ts';
+import { counted } from '../../base/text/english.ts';
 import type { PagePlace } from '../evidence/report.ts';
 import type { ProcessOutput } from '../result/result.ts';
 import { shapeOf } from '../runner/logs/line-shape.ts';

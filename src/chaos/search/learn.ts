@@ -2,8 +2,8 @@
 
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { listed } from '../../base/english.ts';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
+import { listed } from '../../base/text/english.ts';
 import { hasOnlyTestData } from '../../run/isolation/files/data-records.ts';
 import { databaseOf, isCreatedSince } from '../../run/isolation/files/databases.ts';
 import { ciRemedy, sharesAllData } from '../../run/isolation/policy/consent.ts';

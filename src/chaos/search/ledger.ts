@@ -1,7 +1,7 @@
 /**
  * The trials of one phase: which trials wait, how the other trials have ended, and what a pass still requires. Pure.
  */
-import { firstOf } from '../../base/english.ts';
+import { firstOf } from '../../base/text/english.ts';
 import type { Entry, Phase, Proposal } from './phase.ts';
 import type { TrialSelection } from './selection.ts';
 

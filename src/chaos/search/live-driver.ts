@@ -11,7 +11,7 @@
  * same difference after only a short wait.
  */
 import { invariant } from '../../base/assert.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
+import { SerialQueue } from '../../base/async/serial-queue.ts';
 import type { Span } from '../result/result.ts';
 import { runsWanted } from './confirm.ts';
 import type { RunnableJob, Share } from './dispatcher.ts';

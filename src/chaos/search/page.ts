@@ -1,9 +1,9 @@
 /** The report of a search: one HTML page that begins with the things to fix. Pure. */
 
 import { basename } from 'node:path';
-import { counted } from '../../base/english.ts';
-import { qualifierLine, textsOf } from '../../base/qualifier.ts';
+import { qualifierLine, textsOf } from '../../base/notices/qualifier.ts';
 import { platformText } from '../../base/system/platform.ts';
+import { counted } from '../../base/text/english.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
 import { rerunPlace } from '../evidence/causes.ts';
 import { commandBlock } from '../evidence/command-block.ts';

@@ -6,7 +6,7 @@
  * stack, and removes moves to shrink a failure, so every list of moves must be a valid trial.
  */
 
-import type { Qualifier } from '../../base/qualifier.ts';
+import type { Qualifier } from '../../base/notices/qualifier.ts';
 import type { CallSequence } from '../result/call-sequence.ts';
 import type { CheckReport, Outcome } from '../result/result.ts';
 import type { Question } from '../result/write-comparison.ts';

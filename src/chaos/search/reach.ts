@@ -1,7 +1,7 @@
 /** Follows who calls whom in all runs of a search, and says what the search's faults do not reach. Pure. */
 
-import { listed } from '../../base/english.ts';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
+import { listed } from '../../base/text/english.ts';
 import type { UndeclaredAddress } from '../../supervisor/observe/model.ts';
 import { commandCaller, groupOf, whyNoLinkFaults } from '../../supervisor/participant.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';

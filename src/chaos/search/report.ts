@@ -1,8 +1,8 @@
 /** The findings of a search as text: for the terminal, and for the page of a job. Pure. `page.ts` has the HTML. */
 
-import { counted, firstOf } from '../../base/english.ts';
-import { plainText } from '../../base/plain-text.ts';
-import { qualifierLine } from '../../base/qualifier.ts';
+import { qualifierLine } from '../../base/notices/qualifier.ts';
+import { counted, firstOf } from '../../base/text/english.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { excerptLines, outputTitle, rerunPlace } from '../evidence/causes.ts';
 import { warningsClause } from '../evidence/headline.ts';
 import { drawingLines, raceLines } from '../result/race.ts';

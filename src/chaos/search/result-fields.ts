@@ -1,8 +1,14 @@
 /** Assembles the fields of a search's result that the engine knows. Pure. `verdict.ts` decides the outcome. */
 
 import { basename } from 'node:path';
-import { counted } from '../../base/english.ts';
-import { type Qualifier, qualifier, qualifiersOf, underPolicy, type WarningPolicy } from '../../base/qualifier.ts';
+import {
+  type Qualifier,
+  qualifier,
+  qualifiersOf,
+  underPolicy,
+  type WarningPolicy,
+} from '../../base/notices/qualifier.ts';
+import { counted } from '../../base/text/english.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
 import type { FindingRecord } from './finding-list.ts';

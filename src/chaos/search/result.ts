@@ -1,9 +1,9 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
 
 import { basename } from 'node:path';
-import { counted } from '../../base/english.ts';
-import { type Qualifier, qualifierLine, textsOf } from '../../base/qualifier.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { type Qualifier, qualifierLine, textsOf } from '../../base/notices/qualifier.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
+import { counted } from '../../base/text/english.ts';
 import type { CallPhase } from '../../faults/model/call.ts';
 import { etcdUseClauses } from '../etcd-uses.ts';
 import type { CallSequence } from '../result/call-sequence.ts';

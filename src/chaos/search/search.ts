@@ -1,8 +1,8 @@
 /** A search, and how each kind of phase joins the search. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
-import type { Qualifier, WarningPolicy } from '../../base/qualifier.ts';
-import type { Redacted } from '../../base/redactor.ts';
+import type { Qualifier, WarningPolicy } from '../../base/notices/qualifier.ts';
+import type { Redacted } from '../../base/notices/redactor.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { SequenceRow } from '../scenario/sequence-table.ts';
 import type { ScenarioFile } from '../scenario-file.ts';

@@ -1,6 +1,6 @@
 /** Applies `only`, `except` and `--shard` to the trials of all phases. Pure. */
 import { crc32 } from 'node:zlib';
-import { suggest } from '../../base/suggest.ts';
+import { suggest } from '../../base/text/suggest.ts';
 import type { ExplorePlan, Scenario } from '../scenario/scenario.ts';
 import { isRacePattern } from '../scenario/scenario.ts';
 

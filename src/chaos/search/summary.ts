@@ -1,7 +1,7 @@
 /** Says how far a search has got, and what a pass lacks. Pure. */
 
-import { counted, firstOf } from '../../base/english.ts';
-import { preventsPass, type Qualifier, qualifiersOf, type WarningPolicy } from '../../base/qualifier.ts';
+import { preventsPass, type Qualifier, qualifiersOf, type WarningPolicy } from '../../base/notices/qualifier.ts';
+import { counted, firstOf } from '../../base/text/english.ts';
 import type { Driver } from './driver.ts';
 import { type Essential, hasRun } from './ledger.ts';
 import { type Exploration, sequencesText } from './result.ts';

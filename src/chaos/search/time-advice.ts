@@ -1,5 +1,5 @@
 /** Estimates which `--for` a search needs. Pure. */
-import { counted } from '../../base/english.ts';
+import { counted } from '../../base/text/english.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
 import type { TimeAdvice } from './summary.ts';

@@ -1,8 +1,8 @@
 /**
  * How the qualifiers of a trial get from its process to the search, and what the qualifiers mean for the search. Pure.
  */
-import { parseObject } from '../../base/json-check.ts';
-import { asHint, endsTest, isQualifierCode, type Qualifier, qualifier, rowOf } from '../../base/qualifier.ts';
+import { parseObject } from '../../base/json/json-check.ts';
+import { asHint, endsTest, isQualifierCode, type Qualifier, qualifier, rowOf } from '../../base/notices/qualifier.ts';
 
 /** Returns the line that a trial writes to standard error. */
 export function qualifierRecord({ level, code, text, place }: Qualifier): string {

@@ -23,7 +23,7 @@
  *   delay db          -                   waiting   not-tried      none
  */
 
-import { preventsPass, type Qualifier, type WarningPolicy } from '../../base/qualifier.ts';
+import { preventsPass, type Qualifier, type WarningPolicy } from '../../base/notices/qualifier.ts';
 import { type Outcome, severest } from '../result/result.ts';
 import { type Essential, isTried } from './ledger.ts';
 import type { Entry } from './phase.ts';

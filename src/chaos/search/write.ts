@@ -2,8 +2,8 @@
 
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import type { Redacted, Redactor } from '../../base/redactor.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import type { Redacted, Redactor } from '../../base/notices/redactor.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { pathWithin } from '../evidence/causes.ts';
 import { folderName } from '../evidence/folder.ts';

@@ -7,8 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { followLines, supervisorGone } from '../../supervisor/control/client.ts';
 import { unknownProcessText } from '../../supervisor/unknown-process.ts';
 import { isInBackground } from '../../ui/terminal/background.ts';
-import { defineCommand } from '../command.ts';
-import { complain, failed } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { described, type Values } from '../command-line/flags.ts';
+import { lineFlags, styleFlags, targetFlags } from '../command-line/shared-flags.ts';
 import {
   type ControlTarget,
   findSupervisor,
@@ -16,15 +17,14 @@ import {
   hasEnded,
   isCalled,
   processNames,
-} from '../control-target.ts';
-import { connectTerminal } from '../distant-terminal.ts';
+} from '../control/control-target.ts';
+import { connectTerminal } from '../control/distant-terminal.ts';
+import { sendTypedLines, warnOfUnsentInput } from '../control/typed-lines.ts';
 import { exitCode } from '../exit-codes.ts';
-import { described, type Values } from '../flags.ts';
-import { followHistory } from '../follow-history.ts';
-import { type HistoryLine, printLines, styleOf, wantedLines } from '../merged-history.ts';
-import { wantsJson } from '../output.ts';
-import { lineFlags, styleFlags, targetFlags } from '../shared-flags.ts';
-import { sendTypedLines, warnOfUnsentInput } from '../typed-lines.ts';
+import { followHistory } from '../logs/follow-history.ts';
+import { type HistoryLine, printLines, styleOf, wantedLines } from '../logs/merged-history.ts';
+import { complain, failed } from '../output/complain.ts';
+import { wantsJson } from '../output/output.ts';
 
 /** The delay between two polls of the growing files. */
 const intervalMs = 50;

@@ -1,6 +1,7 @@
 /** `clusterctl chaos check` checks recorded histories of client operations for consistency violations. */
-import { plainText } from '../../base/plain-text.ts';
+
 import { err, ok, type Result } from '../../base/result.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { type AnyHistory, checkAnyHistory, outcomesOf } from '../../chaos/history/any-history.ts';
 import { History } from '../../chaos/history/etcd/history.ts';
 import { jepsenLines } from '../../chaos/history/jepsen/write.ts';
@@ -16,14 +17,14 @@ import {
 } from '../../chaos/history/workloads/history.ts';
 import { readHistory } from '../../chaos/runner/expect/history-checks.ts';
 import { reportAll } from '../../run/report.ts';
-import { defineCommand } from '../command.ts';
-import { complain, misused } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { choiceFlag, durationFlag, optional, taking, textFlag, type Values, valueFlag } from '../command-line/flags.ts';
+import { outputFlags } from '../command-line/shared-flags.ts';
 import { oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
-import { choiceFlag, durationFlag, optional, taking, textFlag, type Values, valueFlag } from '../flags.ts';
-import { outputTaken, print, printResult, wantsJson } from '../output.ts';
-import { outputFlags } from '../shared-flags.ts';
-import { tableLines } from '../table.ts';
+import { complain, misused } from '../output/complain.ts';
+import { outputTaken, print, printResult, wantsJson } from '../output/output.ts';
+import { tableLines } from '../output/table.ts';
 
 type CheckOutcome = 'passed' | 'failed' | 'undecided' | 'invalid';
 

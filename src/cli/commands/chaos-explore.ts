@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { descriptorOf } from '../../base/files/piped-files.ts';
 import { formatProblem } from '../../base/files/problem.ts';
-import { endedText, type Hint, mergedPolicy, qualifier, qualifierText } from '../../base/qualifier.ts';
-import type { Redacted, Redactor } from '../../base/redactor.ts';
+import { endedText, type Hint, mergedPolicy, qualifier, qualifierText } from '../../base/notices/qualifier.ts';
+import type { Redacted, Redactor } from '../../base/notices/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { pathWithin } from '../../chaos/evidence/causes.ts';
 import { createEvidenceFolder } from '../../chaos/evidence/folder.ts';
@@ -38,11 +38,10 @@ import { defaultProcfile } from '../../run/options.ts';
 import { examplesFolder, manualFolder } from '../../run/programs/programs.ts';
 import type { RunPlan } from '../../run/project/plan.ts';
 import { reportAll } from '../../run/report.ts';
-import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
-import { defineCommand } from '../command.ts';
-import { complain, misused } from '../complain.ts';
-import { dashboardSettings } from '../dashboard-settings.ts';
-import { exitCode } from '../exit-codes.ts';
+import { clusterFlags, readScenarios, withHints } from '../chaos/read-scenarios.ts';
+import { SearchOutput } from '../chaos/search-output.ts';
+import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../command-line/action-flags.ts';
+import { defineCommand } from '../command-line/command.ts';
 import {
   durationFlag,
   grouped,
@@ -55,16 +54,17 @@ import {
   unlisted,
   type Values,
   valueFlag,
-} from '../flags.ts';
-import { printResult, wantsJson } from '../output.ts';
-import { clusterFlags, readScenarios, withHints } from '../read-scenarios.ts';
-import { remoteFlags } from '../remote-flags.ts';
-import { SearchOutput } from '../search-output.ts';
-import { outputFlags, scenarioFlags } from '../shared-flags.ts';
-import { abortOnSignal } from '../signals.ts';
-import { tableLines } from '../table.ts';
-import { wantsDashboard } from '../terminal-use.ts';
-import { policyOf, showAcceptanceHints, warningFlags } from '../warning-flags.ts';
+} from '../command-line/flags.ts';
+import { remoteFlags } from '../command-line/remote-flags.ts';
+import { outputFlags, scenarioFlags } from '../command-line/shared-flags.ts';
+import { policyOf, showAcceptanceHints, warningFlags } from '../command-line/warning-flags.ts';
+import { dashboardSettings } from '../dashboard/dashboard-settings.ts';
+import { exitCode } from '../exit-codes.ts';
+import { complain, misused } from '../output/complain.ts';
+import { printResult, wantsJson } from '../output/output.ts';
+import { tableLines } from '../output/table.ts';
+import { wantsDashboard } from '../output/terminal-use.ts';
+import { abortOnSignal } from '../start/signals.ts';
 import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-run.ts';
 
 export const forDefaultMs = 10 * 60_000;

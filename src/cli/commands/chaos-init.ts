@@ -5,17 +5,17 @@ import { dirname, join, relative } from 'node:path';
 import { invariant } from '../../base/assert.ts';
 import { errnoCode, errnoText } from '../../base/go/errno.ts';
 import { ownFilesBelow, readOwnFile } from '../../base/own-files.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { scenarioJsonSchema } from '../../chaos/scenario/parse.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import { examplesFolder } from '../../run/programs/programs.ts';
-import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
-import { defineCommand } from '../command.ts';
-import { failed, misused } from '../complain.ts';
-import { taking, textFlag, type Values } from '../flags.ts';
-import { printResult } from '../output.ts';
-import { outputFlags, scenarioFlags } from '../shared-flags.ts';
+import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../command-line/action-flags.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { taking, textFlag, type Values } from '../command-line/flags.ts';
+import { outputFlags, scenarioFlags } from '../command-line/shared-flags.ts';
+import { failed, misused } from '../output/complain.ts';
+import { printResult } from '../output/output.ts';
 
 const defaultExample = 'leader-loss';
 /** The examples name the schema by this path. */

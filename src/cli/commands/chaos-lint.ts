@@ -1,17 +1,17 @@
 /** `clusterctl chaos lint` prints the errors in scenarios. */
 
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import { openFaults } from '../../chaos/scenario/ending.ts';
 import type { ScenarioFile } from '../../chaos/scenario-file.ts';
 import { scenarioFilesAt } from '../../chaos/scenario-folder.ts';
 import { reportAll } from '../../run/report.ts';
-import { defineCommand } from '../command.ts';
+import { clusterFlags, readScenarios } from '../chaos/read-scenarios.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { described } from '../command-line/flags.ts';
+import { outputFlags, scenarioFlags } from '../command-line/shared-flags.ts';
 import { exitCode } from '../exit-codes.ts';
-import { described } from '../flags.ts';
-import { printResult } from '../output.ts';
-import { clusterFlags, readScenarios } from '../read-scenarios.ts';
-import { outputFlags, scenarioFlags } from '../shared-flags.ts';
-import { warn } from '../warn.ts';
+import { printResult } from '../output/output.ts';
+import { warn } from '../output/warn.ts';
 
 export const command = defineCommand({
   summary: 'Print the mistakes in scenarios, and run nothing',

@@ -5,11 +5,11 @@ import { errnoText } from '../../base/go/errno.ts';
 import { leftOut, recordedScenario } from '../../chaos/scenario/record.ts';
 import { followSupervisor } from '../../supervisor/control/client.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
-import { defineCommand, type Invocation } from '../command.ts';
-import { complain, failed, misused } from '../complain.ts';
-import { findSupervisor } from '../control-target.ts';
-import { printResult } from '../output.ts';
-import { outputFlags, targetFlags } from '../shared-flags.ts';
+import { defineCommand, type Invocation } from '../command-line/command.ts';
+import { outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { findSupervisor } from '../control/control-target.ts';
+import { complain, failed, misused } from '../output/complain.ts';
+import { printResult } from '../output/output.ts';
 
 const ownFlags = { ...targetFlags, ...outputFlags };
 

@@ -4,24 +4,24 @@ import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errnoText } from '../../base/go/errno.ts';
-import { type Hint, qualifier } from '../../base/qualifier.ts';
-import type { Redacted } from '../../base/redactor.ts';
+import { type Hint, qualifier } from '../../base/notices/qualifier.ts';
+import type { Redacted } from '../../base/notices/redactor.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { clearFolder, folderName } from '../../chaos/evidence/folder.ts';
 import { junitXml } from '../../chaos/evidence/junit.ts';
 import { type Outcome, type ScenarioResult, severest } from '../../chaos/result/result.ts';
 import { scenarioFilesAt } from '../../chaos/scenario-folder.ts';
-import { ChaosScreen } from '../chaos-screen.ts';
-import { defineCommand } from '../command.ts';
-import { complain, misused } from '../complain.ts';
+import { ChaosScreen } from '../chaos/chaos-screen.ts';
+import { clusterFlags, readScenarios, withHints } from '../chaos/read-scenarios.ts';
+import { type Played, play } from '../chaos/scenario-play.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values } from '../command-line/flags.ts';
+import { outputFlags, scenarioFlags, styleFlags } from '../command-line/shared-flags.ts';
+import { policyOf, showAcceptanceHints, warningFlags } from '../command-line/warning-flags.ts';
 import { exitCode } from '../exit-codes.ts';
-import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values } from '../flags.ts';
-import { printResult, wantsJson } from '../output.ts';
-import { clusterFlags, readScenarios, withHints } from '../read-scenarios.ts';
-import { type Played, play } from '../scenario-play.ts';
-import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
-import { abortOnSignal } from '../signals.ts';
-import { policyOf, showAcceptanceHints, warningFlags } from '../warning-flags.ts';
+import { complain, misused } from '../output/complain.ts';
+import { printResult, wantsJson } from '../output/output.ts';
+import { abortOnSignal } from '../start/signals.ts';
 
 export const exitCodes: Readonly<Record<Outcome, number>> = {
   passed: exitCode.ok,

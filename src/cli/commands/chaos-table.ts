@@ -1,5 +1,5 @@
 /** The commands after `clusterctl chaos`. The build bundles them apart, because they are large and most runs need none of them. */
-import type { CommandTable } from '../command.ts';
+import type { CommandTable } from '../command-line/command.ts';
 
 export const chaosCommands: CommandTable = {
   run: () => import('./chaos-run.ts'),

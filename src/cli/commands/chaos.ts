@@ -1,8 +1,8 @@
 /** `clusterctl chaos WORD …` breaks clusters by scripts, and checks that they keep their promises. */
 
-import { listed } from '../../base/english.ts';
-import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
+import { listed } from '../../base/text/english.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { misused } from '../output/complain.ts';
 
 const details = `Exit codes: 0 passed, 1 failed, 2 invalid input, 3 inconclusive, 130 Ctrl-C.
 clusterctl help chaos COMMAND shows the flags of a command.`;

@@ -1,6 +1,6 @@
 /** `clusterctl check --platform` tries each feature that depends on the machine. */
 
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { featureText, machineText } from '../../base/system/platform.ts';
 import { loopbackProxyWarning } from '../../run/addresses/loopback-proxy.ts';
 import { diskFaults, droppedPackets, linkFaults, platformWith, terminals } from '../../run/faults/features.ts';
@@ -8,10 +8,10 @@ import { openTapProgram, tapChoiceProblem } from '../../run/faults/open-relay.ts
 import { openCProgram } from '../../run/programs/c-program.ts';
 import { programsFolder } from '../../run/programs/programs.ts';
 import { tryTerminal } from '../../supervisor/process/on-terminal.ts';
-import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
-import { type OutputValues, printResult } from '../output.ts';
-import { warn } from '../warn.ts';
+import { complain } from '../output/complain.ts';
+import { type OutputValues, printResult } from '../output/output.ts';
+import { warn } from '../output/warn.ts';
 
 export async function checkPlatform(flags: OutputValues): Promise<number> {
   const problem = tapChoiceProblem();

@@ -1,7 +1,7 @@
 /** `clusterctl check --portable` shows how other tools would interpret the Procfile. */
 
 import { dirname, relative } from 'node:path';
-import { counted, listed } from '../../base/english.ts';
+import { counted, listed } from '../../base/text/english.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { readEnvFiles } from '../../run/project/read-env.ts';
 import { readProcfileText, usable } from '../../run/project/read-procfile.ts';
@@ -16,8 +16,8 @@ import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { comparePortability, type Difference, type Portability } from '../../supervisor/procfile/portable.ts';
 import { tools } from '../../supervisor/procfile/tools.ts';
 import { exitCode } from '../exit-codes.ts';
-import { type OutputValues, printResult } from '../output.ts';
-import { warn } from '../warn.ts';
+import { type OutputValues, printResult } from '../output/output.ts';
+import { warn } from '../output/warn.ts';
 
 export function checkPortable(run: RunOptions, flags: OutputValues): number {
   const file = procfileOf(run);

@@ -1,6 +1,6 @@
 /** `clusterctl check` reports what is wrong with the Procfile, `clusterctl.yaml` and the env files, or prints the entries. */
 
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { portVariables } from '../../run/addresses/variables.ts';
 import { type RunOptions, stateDirOf } from '../../run/options.ts';
 import { readyCheckOf } from '../../run/processes/process-ready.ts';
@@ -17,13 +17,13 @@ import { membershipOf } from '../../supervisor/config/clusters.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { endpointsVariable, runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
-import { defineCommand } from '../command.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { switchFlag } from '../command-line/flags.ts';
+import { fileFlags, formationFlags, outputFlags } from '../command-line/shared-flags.ts';
 import { exitCode } from '../exit-codes.ts';
-import { switchFlag } from '../flags.ts';
-import { type OutputValues, printResult } from '../output.ts';
-import { runOptions } from '../run-options.ts';
-import { fileFlags, formationFlags, outputFlags } from '../shared-flags.ts';
-import { warn } from '../warn.ts';
+import { type OutputValues, printResult } from '../output/output.ts';
+import { warn } from '../output/warn.ts';
+import { runOptions } from '../project/run-options.ts';
 
 const projectFlagNames = [
   'procfile',

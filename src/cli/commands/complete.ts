@@ -6,14 +6,14 @@ import { readTextFile } from '../../base/files/text-file.ts';
 import { procfileOf } from '../../run/options.ts';
 import type { RunStatus } from '../../supervisor/control/protocol.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
-import { type CommandTable, defineCommand } from '../command.ts';
+import { type CommandTable, defineCommand } from '../command-line/command.ts';
+import { valuesOf } from '../command-line/flags.ts';
+import { targetFlags } from '../command-line/shared-flags.ts';
 import { answer } from '../completion/answer.ts';
 import { whatIsWanted } from '../completion/question.ts';
-import { findSupervisor, type TargetValues } from '../control-target.ts';
+import { findSupervisor, type TargetValues } from '../control/control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import { valuesOf } from '../flags.ts';
-import { print } from '../output.ts';
-import { targetFlags } from '../shared-flags.ts';
+import { print } from '../output/output.ts';
 
 /** If a supervisor takes longer than this, its names are guessed. People do not wait for the Tab key. */
 const timeoutMs = 250;

@@ -1,10 +1,10 @@
 /** `clusterctl completion SHELL` prints the script that makes a shell ask `clusterctl __complete`. */
 
 import { completionScript } from '../../base/cobra/completion-scripts.ts';
-import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
 import { oneOf } from '../completion/wanted.ts';
-import { print } from '../output.ts';
+import { misused } from '../output/complain.ts';
+import { print } from '../output/output.ts';
 
 const shells = ['bash', 'zsh', 'fish'];
 

@@ -1,9 +1,9 @@
 /** `clusterctl config schema` prints what `clusterctl.yaml` may contain, for editors. */
-import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { outputFlags } from '../command-line/shared-flags.ts';
 import { oneOf } from '../completion/wanted.ts';
-import { print } from '../output.ts';
-import { outputFlags } from '../shared-flags.ts';
+import { misused } from '../output/complain.ts';
+import { print } from '../output/output.ts';
 
 export const command = defineCommand({
   summary: 'Print the JSON schema of clusterctl.yaml',

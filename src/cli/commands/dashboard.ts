@@ -1,10 +1,10 @@
 /** `clusterctl dashboard` opens the dashboard of a running supervisor. */
 import { isatty } from 'node:tty';
-import { defineCommand } from '../command.ts';
-import { failed, misused } from '../complain.ts';
-import { findSupervisor } from '../control-target.ts';
-import { joinRun } from '../join-run.ts';
-import { screenFlags, targetFlags } from '../shared-flags.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { screenFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { findSupervisor } from '../control/control-target.ts';
+import { joinRun } from '../dashboard/join-run.ts';
+import { failed, misused } from '../output/complain.ts';
 
 export const command = defineCommand({
   summary: 'Open the dashboard of a run; leaving stops nothing',

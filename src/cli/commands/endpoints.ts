@@ -1,15 +1,15 @@
 /** `clusterctl endpoints` prints where clients reach the etcds of a run, for scripts. */
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { madeCertificatesEnv } from '../../run/state/certificates.ts';
 import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import { clustersOf, electorateOf } from '../../supervisor/observe/cluster-progress.ts';
 import { isEtcd, type Member, type Observation } from '../../supervisor/observe/model.ts';
-import { defineCommand } from '../command.ts';
-import { failed } from '../complain.ts';
-import { askTarget, findSupervisor, findSupervisorToShow } from '../control-target.ts';
-import { switchFlag } from '../flags.ts';
-import { printResult, wantsJson } from '../output.ts';
-import { outputFlags, targetFlags } from '../shared-flags.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { switchFlag } from '../command-line/flags.ts';
+import { outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { askTarget, findSupervisor, findSupervisorToShow } from '../control/control-target.ts';
+import { failed } from '../output/complain.ts';
+import { printResult, wantsJson } from '../output/output.ts';
 
 export const command = defineCommand({
   summary: 'Print the client URLs of the etcd members',

@@ -3,7 +3,7 @@
  * also what settings files do to flags. It then follows the active run, as `exec` does.
  */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { RunOptions } from '../../run/options.ts';
 import { withDeclaredFiles } from '../../run/project/declared-files.ts';
 import { planWithConfig } from '../../run/project/plan.ts';
@@ -14,17 +14,17 @@ import { readEnvFiles } from '../../run/project/read-env.ts';
 import { effective, effectiveTemplates, type Variable } from '../../supervisor/env-file/merge.ts';
 import { textOf } from '../../supervisor/env-file/template.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
-import { defineCommand } from '../command.ts';
-import { failed } from '../complain.ts';
-import { findRunHere, nearby, ofThisRelease, versionMismatch } from '../control-target.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { switchFlag, unlisted } from '../command-line/flags.ts';
+import { fileFlags, formationFlags, outputFlags, processFlags, settingsFlags } from '../command-line/shared-flags.ts';
+import { findRunHere, nearby, ofThisRelease, versionMismatch } from '../control/control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import { switchFlag, unlisted } from '../flags.ts';
-import { printResult } from '../output.ts';
-import type { ExplainedSetting } from '../read-settings.ts';
-import { followRun } from '../run-environment.ts';
-import { runOptions } from '../run-options.ts';
-import { fileFlags, formationFlags, outputFlags, processFlags, settingsFlags } from '../shared-flags.ts';
-import { warn } from '../warn.ts';
+import { failed } from '../output/complain.ts';
+import { printResult } from '../output/output.ts';
+import { warn } from '../output/warn.ts';
+import type { ExplainedSetting } from '../project/read-settings.ts';
+import { followRun } from '../project/run-environment.ts';
+import { runOptions } from '../project/run-options.ts';
 
 /** `--explain` also says what these flags do to the variables, and to the settings files. */
 const explained = unlisted({ ...settingsFlags, ...formationFlags, 'state-dir': processFlags['state-dir'] });

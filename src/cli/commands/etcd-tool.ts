@@ -1,6 +1,6 @@
 /** `clusterctl etcdctl` and `clusterctl etcdutl`. `bin/clusterctl` starts these programs itself, so this is only their place in the help. */
-import type { Command } from '../command.ts';
-import { misused } from '../complain.ts';
+import type { Command } from '../command-line/command.ts';
+import { misused } from '../output/complain.ts';
 
 const tools = {
   etcdctl: { summary: "Use this folder's cluster with etcd's own tool", example: 'clusterctl etcdctl put foo bar' },

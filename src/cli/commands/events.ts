@@ -1,20 +1,20 @@
 /** `clusterctl events` follows what happens in a run: leaders, elections, faults, and members that start and end. */
 
-import { plainText } from '../../base/plain-text.ts';
-import { exactTimeOfDay } from '../../base/time-of-day.ts';
+import { plainText } from '../../base/text/plain-text.ts';
+import { exactTimeOfDay } from '../../base/text/time-of-day.ts';
 import { followSupervisor } from '../../supervisor/control/client.ts';
 import { eventText } from '../../supervisor/observe/event-text.ts';
 import { eventsMax } from '../../supervisor/observe/model.ts';
 import { runEventRecord } from '../../supervisor/output/ndjson-format.ts';
-import { defineCommand } from '../command.ts';
-import { failed } from '../complain.ts';
-import { findSupervisorToShow, hasEnded } from '../control-target.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { described, type Values } from '../command-line/flags.ts';
+import { lineFlags, outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { findSupervisorToShow, hasEnded } from '../control/control-target.ts';
+import { eventsGone } from '../control/observed-run.ts';
 import { exitCode } from '../exit-codes.ts';
-import { described, type Values } from '../flags.ts';
-import { eventsGone } from '../observed-run.ts';
-import { wantsJson } from '../output.ts';
-import { lineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
-import { warn } from '../warn.ts';
+import { failed } from '../output/complain.ts';
+import { wantsJson } from '../output/output.ts';
+import { warn } from '../output/warn.ts';
 
 const ownFlags = {
   ...targetFlags,

@@ -3,9 +3,9 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isPiped } from '../../base/files/piped-files.ts';
-import { qualifier } from '../../base/qualifier.ts';
-import { shellWord } from '../../base/shell-word.ts';
-import { suggest } from '../../base/suggest.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
+import { suggest } from '../../base/text/suggest.ts';
 import { portVariables, runVariable, unlessSet } from '../../run/addresses/variables.ts';
 import { withCopies } from '../../run/isolation/files/copies.ts';
 import { keptEtcdctlEnv } from '../../run/isolation/routing/etcdctl-env.ts';
@@ -26,16 +26,16 @@ import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable, neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import { shellWords } from '../../supervisor/process/direct-command.ts';
 import { movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
-import { defineCommand } from '../command.ts';
-import { complain, failed, misused } from '../complain.ts';
-import { findRunHere, ofThisRelease, versionMismatch } from '../control-target.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { described, type Values } from '../command-line/flags.ts';
+import { fileFlags, runFlags } from '../command-line/shared-flags.ts';
+import { findRunHere, ofThisRelease, versionMismatch } from '../control/control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import { described, type Values } from '../flags.ts';
-import { followRun } from '../run-environment.ts';
-import { runOptions } from '../run-options.ts';
-import { fileFlags, runFlags } from '../shared-flags.ts';
-import { passSignalsOn } from '../signals.ts';
-import { warn } from '../warn.ts';
+import { complain, failed, misused } from '../output/complain.ts';
+import { warn } from '../output/warn.ts';
+import { followRun } from '../project/run-environment.ts';
+import { runOptions } from '../project/run-options.ts';
+import { passSignalsOn } from '../start/signals.ts';
 
 const ownFlags = {
   ...fileFlags,
@@ -131,7 +131,7 @@ export async function exec(
   // An entry runs in its own folder. Any other command runs where the user is.
   const ownFolder = settings.cwd === null ? undefined : resolve(configFolder(wanted), settings.cwd);
   const cwd = ofEntry === null ? here : ownFolder;
-  const { runInForeground } = await import('../foreground.ts');
+  const { runInForeground } = await import('../testing/foreground.ts');
   const moved = { ...env, ...movedVariables(env, moves, services, ofRun?.socketMoves), ...ofTest };
   const child = runInForeground(
     file,

@@ -4,9 +4,9 @@ import { scryptSync } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isPiped } from '../../base/files/piped-files.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { suggest } from '../../base/suggest.ts';
+import { suggest } from '../../base/text/suggest.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { defaultRelease, releases } from '../../etcd/releases.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
@@ -29,18 +29,18 @@ import {
   neededLogFolder,
 } from '../../supervisor/export/generate.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
-import { defineCommand, type Invocation } from '../command.ts';
-import { complain, failed, misused } from '../complain.ts';
+import { defineCommand, type Invocation } from '../command-line/command.ts';
+import { described, switchFlag, taking, textFlag } from '../command-line/flags.ts';
+import { applicationFlags, outputFlags, processFlags } from '../command-line/shared-flags.ts';
 import { files, oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
+import { makeLogFolder } from '../export/log-folder.ts';
 import { containerUnits, type Exported, localUnits, settingsLeftOut } from '../export/units.ts';
 import { writeExport } from '../export/write.ts';
-import { described, switchFlag, taking, textFlag } from '../flags.ts';
-import { makeLogFolder } from '../log-folder.ts';
-import { printResult } from '../output.ts';
-import { runOptions } from '../run-options.ts';
-import { applicationFlags, outputFlags, processFlags } from '../shared-flags.ts';
-import { warn } from '../warn.ts';
+import { complain, failed, misused } from '../output/complain.ts';
+import { printResult } from '../output/output.ts';
+import { warn } from '../output/warn.ts';
+import { runOptions } from '../project/run-options.ts';
 
 const details = `FORMAT is systemd, upstart, supervisord, launchd, compose or kubernetes. Names
 after DIR export only those entries. DIR is not relative to --basedir. Files of

@@ -2,8 +2,8 @@
 
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
-import { qualifier } from '../../base/qualifier.ts';
-import { exactTimeOfDay } from '../../base/time-of-day.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
+import { exactTimeOfDay } from '../../base/text/time-of-day.ts';
 import { bareShareWarning } from '../../faults/planning/bare-share.ts';
 import { flagsOf, parseFault, repeatedFlagHints } from '../../faults/planning/parse.ts';
 import { type FaultCommand, faultVerbs, verbCalled } from '../../faults/table.ts';
@@ -11,19 +11,19 @@ import { runVariable } from '../../run/addresses/variables.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import { ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
-import { defineCommand } from '../command.ts';
-import { complain, failed, misused } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { faultSections, verbHelp } from '../command-line/fault-help.ts';
+import type { Values } from '../command-line/flags.ts';
+import { outputFlags, targetFlags } from '../command-line/shared-flags.ts';
 import { wantedOfFault } from '../completion/fault-words.ts';
 import { oneOf } from '../completion/wanted.ts';
-import { askTarget, type ControlTarget, findSupervisor, versionMismatch } from '../control-target.ts';
-import { faultSections, verbHelp } from '../fault-help.ts';
-import type { Values } from '../flags.ts';
-import { printResult } from '../output.ts';
-import { outputFlags, targetFlags } from '../shared-flags.ts';
-import { abortOnSignal } from '../signals.ts';
-import { tableLines } from '../table.ts';
-import { warn } from '../warn.ts';
-import { warnTest } from '../warn-test.ts';
+import { askTarget, type ControlTarget, findSupervisor, versionMismatch } from '../control/control-target.ts';
+import { complain, failed, misused } from '../output/complain.ts';
+import { printResult } from '../output/output.ts';
+import { tableLines } from '../output/table.ts';
+import { warn } from '../output/warn.ts';
+import { warnTest } from '../output/warn-test.ts';
+import { abortOnSignal } from '../start/signals.ts';
 
 const details = `NAME is a process, or leader, follower, random, all or used-by:PROCESS.
 used-by:PROCESS:watch, :lease or :lock is the member that has that one.

@@ -3,10 +3,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { manualFolder } from '../../run/programs/programs.ts';
-import { defineCommand, listAllCommands, listCommands, loadCommand, namesIn } from '../command.ts';
-import { commandHelp, guides, guideText, overview, sectionText } from '../help.ts';
-import { print } from '../output.ts';
-import { variableSections } from '../variable-table.ts';
+import { defineCommand, listAllCommands, listCommands, loadCommand, namesIn } from '../command-line/command.ts';
+import { commandHelp, guides, guideText, overview, sectionText } from '../command-line/help.ts';
+import { variableSections } from '../command-line/variable-table.ts';
+import { print } from '../output/output.ts';
 
 export const command = defineCommand({
   summary: 'Print help',

@@ -1,15 +1,15 @@
 /** `clusterctl init` writes a Procfile and `clusterctl.yaml` from what the folder has, and says what is left to do. */
 
-import { plainText } from '../../base/plain-text.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import { reportAll, reportProblems } from '../../run/report.ts';
-import { defineCommand } from '../command.ts';
-import { failed, misused } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { outputFlags, projectFlags } from '../command-line/shared-flags.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { SetUp } from '../init/set-up.ts';
-import { printResult } from '../output.ts';
-import { outputFlags, projectFlags } from '../shared-flags.ts';
-import { warn } from '../warn.ts';
+import { failed, misused } from '../output/complain.ts';
+import { printResult } from '../output/output.ts';
+import { warn } from '../output/warn.ts';
 
 const nothingFound = `found nothing to run in a Procfile, Procfile.dev, process-compose.yaml, mprocs.yaml or package.json
 Write a Procfile with a line such as \`web: node server.js\`, and run clusterctl init again.

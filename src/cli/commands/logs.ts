@@ -3,14 +3,15 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { formerHistory } from '../../run/logs/former-history.ts';
 import { stateHomeOf } from '../../supervisor/control/origin.ts';
 import { controlFolder, type Source } from '../../supervisor/control/path.ts';
 import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
 import { historyFolder, historyNames, lastWriteMs } from '../../supervisor/history/files.ts';
-import { defineCommand } from '../command.ts';
-import { failed } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { switchFlag, type Values } from '../command-line/flags.ts';
+import { lineFlags, styleFlags, targetFlags } from '../command-line/shared-flags.ts';
 import {
   type ControlTarget,
   findRunHere,
@@ -18,11 +19,10 @@ import {
   pastSourcesHere,
   processNames,
   severalRunsProblem,
-} from '../control-target.ts';
+} from '../control/control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import { switchFlag, type Values } from '../flags.ts';
-import { MergedHistory, printLines, showLines, styleOf, wantedLines } from '../merged-history.ts';
-import { lineFlags, styleFlags, targetFlags } from '../shared-flags.ts';
+import { MergedHistory, printLines, showLines, styleOf, wantedLines } from '../logs/merged-history.ts';
+import { failed } from '../output/complain.ts';
 
 /** The delay between two polls of the growing files. */
 const followIntervalMs = 100;

@@ -1,9 +1,9 @@
 /** `clusterctl mcp` serves the Model Context Protocol on standard input and output, so that a coding agent can see and steer a run. */
-import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { switchFlag, type Values } from '../command-line/flags.ts';
+import { targetFlags } from '../command-line/shared-flags.ts';
 import { exitCode } from '../exit-codes.ts';
-import { switchFlag, type Values } from '../flags.ts';
-import { targetFlags } from '../shared-flags.ts';
+import { misused } from '../output/complain.ts';
 
 export const command = defineCommand({
   summary: 'Serve coding agents, on standard input and output',

@@ -1,8 +1,9 @@
 /** `clusterctl reload` makes a run follow its files. */
-import { changeRun, defaultWatchMs } from '../change-run.ts';
-import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
-import { outputFlags, targetFlags } from '../shared-flags.ts';
+
+import { defineCommand } from '../command-line/command.ts';
+import { outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { changeRun, defaultWatchMs } from '../control/change-run.ts';
+import { misused } from '../output/complain.ts';
 
 export const command = defineCommand({
   summary: 'Read the files again, and restart what has changed',

@@ -1,20 +1,20 @@
 /** `clusterctl replay FILE` opens a recording in the dashboard, or prints its events if there is no terminal. */
 import { basename } from 'node:path';
-import { plainText } from '../../base/plain-text.ts';
 import { err, ok } from '../../base/result.ts';
-import { exactTimeOfDay } from '../../base/time-of-day.ts';
+import { plainText } from '../../base/text/plain-text.ts';
+import { exactTimeOfDay } from '../../base/text/time-of-day.ts';
 import { chronicleOf } from '../../chaos/evidence/chronicle.ts';
 import type { RecordedRun } from '../../chaos/recording/read.ts';
 import { Replay } from '../../chaos/recording/replay.ts';
 import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { DashboardSource } from '../../ui/source.ts';
-import { defineCommand } from '../command.ts';
-import { complain, failed, misused } from '../complain.ts';
-import { type DashboardSettings, dashboardSettings } from '../dashboard-settings.ts';
-import { type OutputValues, printResult } from '../output.ts';
-import { outputFlags, projectFlags, screenFlags } from '../shared-flags.ts';
-import { showDashboard } from '../show-dashboard.ts';
-import { wantsDashboard } from '../terminal-use.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { outputFlags, projectFlags, screenFlags } from '../command-line/shared-flags.ts';
+import { type DashboardSettings, dashboardSettings } from '../dashboard/dashboard-settings.ts';
+import { showDashboard } from '../dashboard/show-dashboard.ts';
+import { complain, failed, misused } from '../output/complain.ts';
+import { type OutputValues, printResult } from '../output/output.ts';
+import { wantsDashboard } from '../output/terminal-use.ts';
 import { leaderTable } from './timeline.ts';
 
 export const command = defineCommand({

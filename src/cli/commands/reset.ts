@@ -1,10 +1,10 @@
 /** `clusterctl reset` heals and empties the cluster of a run, which keeps running. */
 import { environmentUser } from '../../etcd/client/environment-user.ts';
-import { changeRun } from '../change-run.ts';
-import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
-import { described, taking, textFlag } from '../flags.ts';
-import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { described, taking, textFlag } from '../command-line/flags.ts';
+import { deadlineFlags, outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { changeRun } from '../control/change-run.ts';
+import { misused } from '../output/complain.ts';
 
 export const defaultTimeoutMs = 30_000;
 

@@ -1,7 +1,8 @@
 /** `clusterctl restart` restarts processes of a run, and starts those among them that have stopped. */
-import { restartFlags, restartProcesses } from '../change-run.ts';
-import { defineCommand } from '../command.ts';
-import { outputFlags, targetFlags } from '../shared-flags.ts';
+
+import { defineCommand } from '../command-line/command.ts';
+import { outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { restartFlags, restartProcesses } from '../control/change-run.ts';
 
 export const command = defineCommand({
   summary: 'Restart all processes, or only these',

@@ -1,14 +1,14 @@
 /** `clusterctl run` is goreman's remote control, and foreman's one-off command. goreman's words are never taken for a command. */
 
 import { controlCommands, type ProcessStatus } from '../../supervisor/control/protocol.ts';
-import { changeRun, restartFlags, restartProcesses, scaleEntries } from '../change-run.ts';
-import { defineCommand } from '../command.ts';
-import { failed, misused } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { described, type Values } from '../command-line/flags.ts';
+import { fileFlags, outputFlags, processFlags, targetFlags } from '../command-line/shared-flags.ts';
 import { oneOf } from '../completion/wanted.ts';
-import { findSupervisorToShow } from '../control-target.ts';
-import { described, type Values } from '../flags.ts';
-import { printResult } from '../output.ts';
-import { fileFlags, outputFlags, processFlags, targetFlags } from '../shared-flags.ts';
+import { changeRun, restartFlags, restartProcesses, scaleEntries } from '../control/change-run.ts';
+import { findSupervisorToShow } from '../control/control-target.ts';
+import { failed, misused } from '../output/complain.ts';
+import { printResult } from '../output/output.ts';
 import { faultLines } from './status.ts';
 
 /** goreman's words after `run`, and two of our own. Any other word begins a command line of the user. */

@@ -1,7 +1,8 @@
 /** `clusterctl scale` changes the number of an entry's instances, or of a generated cluster's members. */
-import { defaultWatchMs, scaleEntries } from '../change-run.ts';
-import { defineCommand } from '../command.ts';
-import { outputFlags, targetFlags } from '../shared-flags.ts';
+
+import { defineCommand } from '../command-line/command.ts';
+import { outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { defaultWatchMs, scaleEntries } from '../control/change-run.ts';
 
 export const command = defineCommand({
   summary: 'Change how many instances of an entry run',

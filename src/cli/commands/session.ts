@@ -1,6 +1,6 @@
 /** `clusterctl session` offers what `startCluster()` does to programs in any language. */
-import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { misused } from '../output/complain.ts';
 
 const details = `Reads one JSON request from each line of standard input, and writes one response
 line. When the input closes, the cluster stops and its data is deleted.

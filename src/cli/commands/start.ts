@@ -1,27 +1,27 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
 
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { sourceOf } from '../../run/options.ts';
 import { unbufferedVariables } from '../../run/processes/unbuffered.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { awaitRenewals } from '../../supervisor/control/living-runs.ts';
-import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
-import type { ControlTarget } from '../control-target.ts';
-import { dashboardSettings } from '../dashboard-settings.ts';
-import { detachedTask, startDetached } from '../detached-start.ts';
-import { durationFlag, switchFlag, type Values } from '../flags.ts';
-import { offerToJoin } from '../join-offer.ts';
-import { linkedRunWarnings } from '../linked-run.ts';
-import { remoteFlagProblem, remoteFlags } from '../remote-flags.ts';
-import { runHere } from '../run-here.ts';
-import { runOptions } from '../run-options.ts';
-import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../run-screen.ts';
-import { runFlags, screenFlags } from '../shared-flags.ts';
-import { wantsDashboard } from '../terminal-use.ts';
-import { unusedProcfileHints } from '../unused-procfile.ts';
-import { followWarnings, warn } from '../warn.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { durationFlag, switchFlag, type Values } from '../command-line/flags.ts';
+import { remoteFlagProblem, remoteFlags } from '../command-line/remote-flags.ts';
+import { runFlags, screenFlags } from '../command-line/shared-flags.ts';
+import type { ControlTarget } from '../control/control-target.ts';
+import { dashboardSettings } from '../dashboard/dashboard-settings.ts';
+import { misused } from '../output/complain.ts';
+import { wantsDashboard } from '../output/terminal-use.ts';
+import { followWarnings, warn } from '../output/warn.ts';
+import { linkedRunWarnings } from '../project/linked-run.ts';
+import { runOptions } from '../project/run-options.ts';
+import { unusedProcfileHints } from '../project/unused-procfile.ts';
+import { detachedTask, startDetached } from '../start/detached-start.ts';
+import { offerToJoin } from '../start/join-offer.ts';
+import { runHere } from '../start/run-here.ts';
+import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../start/run-screen.ts';
 
 const details = `On a terminal, it opens the dashboard. Ctrl-C stops all processes, and a second
 Ctrl-C kills them.`;
@@ -108,7 +108,7 @@ export const command = defineCommand({
 
 /** Shows the run of another process, in the dashboard or as lines. Resolves to the exit code. */
 async function join(target: ControlTarget, flags: OwnValues): Promise<number> {
-  if (wantsDashboard(flags)) return (await import('../join-run.ts')).joinRun(target, flags.color);
+  if (wantsDashboard(flags)) return (await import('../dashboard/join-run.ts')).joinRun(target, flags.color);
   const { attach } = await import('./attach.ts');
   return attach([], { ...flags, 'control-tcp': null, lines: null, since: null, grep: null });
 }

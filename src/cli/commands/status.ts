@@ -1,8 +1,8 @@
 /** `clusterctl status` shows the processes of a run. With `--cluster` the command shows the members of the run's clusters. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { plainText } from '../../base/plain-text.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
 import { alarmWarnings, removedMembers, slowStopNotes } from '../../supervisor/observe/cluster-progress.ts';
@@ -20,16 +20,16 @@ import {
 } from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
-import { defineCommand } from '../command.ts';
-import { failed, misused } from '../complain.ts';
-import { findSupervisorToShow } from '../control-target.ts';
-import { switchFlag, type Values } from '../flags.ts';
-import { noCluster, observedCluster } from '../observed-run.ts';
-import { printResult, wantsJson } from '../output.ts';
-import { reachFlags, remoteFlagProblem } from '../remote-flags.ts';
-import { outputFlags, targetFlags } from '../shared-flags.ts';
-import { tableLines } from '../table.ts';
-import { warn } from '../warn.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { switchFlag, type Values } from '../command-line/flags.ts';
+import { reachFlags, remoteFlagProblem } from '../command-line/remote-flags.ts';
+import { outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { findSupervisorToShow } from '../control/control-target.ts';
+import { noCluster, observedCluster } from '../control/observed-run.ts';
+import { failed, misused } from '../output/complain.ts';
+import { printResult, wantsJson } from '../output/output.ts';
+import { tableLines } from '../output/table.ts';
+import { warn } from '../output/warn.ts';
 
 /** Rates and lag need two samples from each member, this far apart. */
 const watchedMs = 600;

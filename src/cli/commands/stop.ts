@@ -1,12 +1,12 @@
 /** `clusterctl stop` ends a run, and returns when nothing of it is left. With names, it stops only those processes. */
 
 import { askSupervisor } from '../../supervisor/control/client.ts';
-import { changeRun } from '../change-run.ts';
-import { defineCommand } from '../command.ts';
-import { failed } from '../complain.ts';
-import { findSupervisor, hasEnded } from '../control-target.ts';
-import { printResult } from '../output.ts';
-import { outputFlags, targetFlags } from '../shared-flags.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { changeRun } from '../control/change-run.ts';
+import { findSupervisor, hasEnded } from '../control/control-target.ts';
+import { failed } from '../output/complain.ts';
+import { printResult } from '../output/output.ts';
 
 /** How long a supervisor may take to clean up when nothing runs any more. */
 const exitTimeoutMs = 5_000;

@@ -1,22 +1,22 @@
 /** `clusterctl test -- CMD…` starts everything, runs a command when everything is ready, and stops everything. */
 
-import { acceptanceHints, defaultPolicy, mergedPolicy } from '../../base/qualifier.ts';
+import { acceptanceHints, defaultPolicy, mergedPolicy } from '../../base/notices/qualifier.ts';
 import { ok } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { procfileOf } from '../../run/options.ts';
 import { isolatedRun } from '../../run/project/isolated.ts';
-import { defineCommand, type Invocation } from '../command.ts';
-import { commandEnvHints } from '../command-env.ts';
-import { complain, misused, quoteOutput } from '../complain.ts';
-import { described, switchFlag, valuesOf } from '../flags.ts';
-import { runHere } from '../run-here.ts';
-import { runOptions } from '../run-options.ts';
-import { noScreen } from '../run-screen.ts';
-import { deadlineFlags, runFlags, screenFlags } from '../shared-flags.ts';
-import { removeOnSignal } from '../signals.ts';
-import { TestWarnings } from '../test-warnings.ts';
-import { unusedProcfileHints } from '../unused-procfile.ts';
-import { policyOf, warningFlags } from '../warning-flags.ts';
+import { defineCommand, type Invocation } from '../command-line/command.ts';
+import { described, switchFlag, valuesOf } from '../command-line/flags.ts';
+import { deadlineFlags, runFlags, screenFlags } from '../command-line/shared-flags.ts';
+import { policyOf, warningFlags } from '../command-line/warning-flags.ts';
+import { complain, misused, quoteOutput } from '../output/complain.ts';
+import { runOptions } from '../project/run-options.ts';
+import { unusedProcfileHints } from '../project/unused-procfile.ts';
+import { runHere } from '../start/run-here.ts';
+import { noScreen } from '../start/run-screen.ts';
+import { removeOnSignal } from '../start/signals.ts';
+import { commandEnvHints } from '../testing/command-env.ts';
+import { TestWarnings } from '../testing/test-warnings.ts';
 
 const details = `Runs CMD when all processes are ready, and exits with the code of CMD, or with
 124 if they are not ready within --timeout. A failure prints the last faults,
@@ -62,8 +62,8 @@ async function test({ words, flags, typed, settings }: Invocation<typeof ownFlag
   if (procfileOf(options) === '-')
     return misused('test cannot read the Procfile from stdin, which belongs to the command: pass a file to -f');
   const [{ runInForeground }, { TestTask }] = await Promise.all([
-    import('../foreground.ts'),
-    import('../test-task.ts'),
+    import('../testing/foreground.ts'),
+    import('../testing/test-task.ts'),
   ]);
   const warnings = new TestWarnings(mergedPolicy(defaultPolicy, policyOf(flags)));
   for (const hint of acceptanceHints(flags['accept-warnings'])) warnings.report(hint);

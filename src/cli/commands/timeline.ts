@@ -1,21 +1,21 @@
 /** `clusterctl timeline` shows who led when, and what happened in the meantime. */
 
-import { pause } from '../../base/pause.ts';
-import { plainText } from '../../base/plain-text.ts';
-import { exactTimeOfDay } from '../../base/time-of-day.ts';
+import { pause } from '../../base/async/pause.ts';
+import { plainText } from '../../base/text/plain-text.ts';
+import { exactTimeOfDay } from '../../base/text/time-of-day.ts';
 import type { Run } from '../../run/run.ts';
 import { atLeast, durationText, eventText } from '../../supervisor/observe/event-text.ts';
 import { type LeaderPeriod, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import { eventsMax, type RunEvent } from '../../supervisor/observe/model.ts';
-import { defineCommand } from '../command.ts';
-import { complain } from '../complain.ts';
-import { durationFlag } from '../flags.ts';
-import { eventsGone, observedCluster } from '../observed-run.ts';
-import { printResult, wantsJson } from '../output.ts';
-import { reachFlags } from '../remote-flags.ts';
-import { outputFlags, targetFlags } from '../shared-flags.ts';
-import { tableLines } from '../table.ts';
-import { warn } from '../warn.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { durationFlag } from '../command-line/flags.ts';
+import { reachFlags } from '../command-line/remote-flags.ts';
+import { outputFlags, targetFlags } from '../command-line/shared-flags.ts';
+import { eventsGone, observedCluster } from '../control/observed-run.ts';
+import { complain } from '../output/complain.ts';
+import { printResult, wantsJson } from '../output/output.ts';
+import { tableLines } from '../output/table.ts';
+import { warn } from '../output/warn.ts';
 
 /** The longest time that a timer can wait: 24 days. */
 const timerMaxMs = 2 ** 31 - 1;

@@ -4,16 +4,16 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { defaultOptions } from '../../run/options.ts';
 import { isolatedRun } from '../../run/project/isolated.ts';
 import { languageOf, languages } from '../../ui/tour/languages.ts';
-import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
-import { dashboardSettings } from '../dashboard-settings.ts';
-import { choiceFlag, optional, unlisted, type Values } from '../flags.ts';
-import { runHere } from '../run-here.ts';
-import { dashboardScreen, type RunScreen } from '../run-screen.ts';
-import { screenFlags } from '../shared-flags.ts';
-import { removeOnSignal } from '../signals.ts';
-import { wantsDashboard } from '../terminal-use.ts';
-import { warn } from '../warn.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { choiceFlag, optional, unlisted, type Values } from '../command-line/flags.ts';
+import { screenFlags } from '../command-line/shared-flags.ts';
+import { dashboardSettings } from '../dashboard/dashboard-settings.ts';
+import { misused } from '../output/complain.ts';
+import { wantsDashboard } from '../output/terminal-use.ts';
+import { warn } from '../output/warn.ts';
+import { runHere } from '../start/run-here.ts';
+import { dashboardScreen, type RunScreen } from '../start/run-screen.ts';
+import { removeOnSignal } from '../start/signals.ts';
 
 const memberCount = 3;
 

@@ -5,8 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unreachable } from '../../base/assert.ts';
-import { pollUntil } from '../../base/poll-until.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok } from '../../base/result.ts';
 import { timingOf, type WaitState } from '../../chaos/runner/faults/check-timing.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
@@ -25,8 +25,9 @@ import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/attempt.ts';
 import { describeService } from '../../supervisor/services/service.ts';
 import { unknownProcessText } from '../../supervisor/unknown-process.ts';
-import { defineCommand } from '../command.ts';
-import { complain } from '../complain.ts';
+import { defineCommand } from '../command-line/command.ts';
+import { choiceFlag, described, taking, type Values } from '../command-line/flags.ts';
+import { deadlineFlags, outputFlags, targetFlags } from '../command-line/shared-flags.ts';
 import {
   type ControlTarget,
   findSupervisor,
@@ -35,13 +36,12 @@ import {
   notResponding,
   ofThisRelease,
   processNames,
-} from '../control-target.ts';
+} from '../control/control-target.ts';
+import { noCluster } from '../control/observed-run.ts';
 import { exitCode } from '../exit-codes.ts';
-import { choiceFlag, described, taking, type Values } from '../flags.ts';
-import { noCluster } from '../observed-run.ts';
-import { printResult } from '../output.ts';
-import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
-import { warnTest } from '../warn-test.ts';
+import { complain } from '../output/complain.ts';
+import { printResult } from '../output/output.ts';
+import { warnTest } from '../output/warn-test.ts';
 
 /** The delay between two polls. */
 const intervalMs = 50;

@@ -1,8 +1,8 @@
 /** Finds out what a shell wants completed: which kind of word, judging by what stands before the cursor. */
-import { type CommandLine, findFlag, parseArguments } from '../arguments.ts';
-import { type CommandTable, listCommands } from '../command.ts';
-import { listedFlags } from '../help.ts';
-import { commonFlags, projectFlags } from '../shared-flags.ts';
+import { type CommandLine, findFlag, parseArguments } from '../command-line/arguments.ts';
+import { type CommandTable, listCommands } from '../command-line/command.ts';
+import { listedFlags } from '../command-line/help.ts';
+import { commonFlags, projectFlags } from '../command-line/shared-flags.ts';
 import { type Candidate, files, type Kind, type Wanted } from './wanted.ts';
 
 export interface CompletionRequest {

@@ -1,9 +1,9 @@
 /** Plans what an export runs: first the portable part, then what a local init system also needs. */
 
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
-import { referencedVariables } from '../../base/expand.ts';
 import { isPacked } from '../../base/own-files.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { referencedVariables } from '../../base/shell/expand.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { portVariables } from '../../run/addresses/variables.ts';
 import { endpointOf } from '../../run/etcd/process-endpoint.ts';

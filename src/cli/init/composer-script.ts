@@ -1,6 +1,6 @@
 /** Converts the `dev` script of a `composer.json`, with which Laravel runs its server, queue and front end. Pure. */
 import * as z from 'zod';
-import { parseObject } from '../../base/json-check.ts';
+import { parseObject } from '../../base/json/json-check.ts';
 import { type ScriptProcesses, toProcess } from './package-scripts.ts';
 import { type Scripts, splitScript } from './parallel-script.ts';
 

@@ -1,7 +1,7 @@
 /** Looks into the env files of a project. Values may be secrets: `init` writes only names and ports. */
 import { existsSync } from 'node:fs';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { readProjectFile } from '../../base/files/piped-files.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { effective, mergeEnvFiles } from '../../supervisor/env-file/merge.ts';
 import type { EnvFile } from '../../supervisor/env-file/model.ts';

@@ -1,7 +1,7 @@
 /** Finds the programs in one folder by the files of their frameworks and languages. */
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { springFile, springProperty } from '../../run/isolation/files/frameworks/spring.ts';
 import { namesIn, readIfThere } from '../../supervisor/small-files.ts';

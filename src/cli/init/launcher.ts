@@ -1,5 +1,5 @@
 /** Parses `bin/dev`, the shell script by which Rails projects start foreman or overmind. Pure. */
-import { shellWords } from '../../base/shell-word.ts';
+import { shellWords } from '../../base/shell/shell-word.ts';
 
 export const launcherFile = 'bin/dev';
 

@@ -1,5 +1,5 @@
 /** Chooses the scripts of a `package.json` that run a project during development. Pure. */
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { type Part, type Scripts, scriptsRunBy, splitScript } from './parallel-script.ts';
 import type { StackProcess } from './stack.ts';
 

@@ -1,6 +1,6 @@
 /** Splits a `package.json` script that only calls concurrently or npm-run-all into its commands. Pure. */
 import picomatch from 'picomatch';
-import { shellWords } from '../../base/shell-word.ts';
+import { shellWords } from '../../base/shell/shell-word.ts';
 
 export type Scripts = ReadonlyMap<string, string>;
 

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { count, flag, maybe, type Note, readForeignFile, text, texts } from '../../base/files/foreign-file.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import { ok, type Result } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { accepted, entriesOf } from './foreign-settings.ts';
 import { EntryNames, type Stack, type StackProcess, scriptProcess } from './stack.ts';
 

@@ -7,7 +7,7 @@ import { defaultProcfile } from '../../run/options.ts';
 import { portIn } from '../../supervisor/config/ports.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { readIfThere } from '../../supervisor/small-files.ts';
-import { counterpartOf } from '../overmind-settings.ts';
+import { counterpartOf } from '../project/overmind-settings.ts';
 import { readPackage } from './applications.ts';
 import { neededRules, seemsReversed, variablesInFiles } from './env-files.ts';
 import { launcherFile, parseLauncher } from './launcher.ts';

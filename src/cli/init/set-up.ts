@@ -2,11 +2,11 @@
 
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
-import { parseObject } from '../../base/json-check.ts';
+import { parseObject } from '../../base/json/json-check.ts';
 import { ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { djangoFile, djangoServers } from '../../run/isolation/files/frameworks/django.ts';
 import { composeFileIn } from '../../run/isolation/files/frameworks/project-roots.ts';
 import { railsFile } from '../../run/isolation/files/frameworks/rails.ts';

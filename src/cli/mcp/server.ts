@@ -7,10 +7,10 @@ import { type CallToolResult, McpServer, type ServerContext } from '@modelcontex
 import { serveStdio } from '@modelcontextprotocol/server/stdio';
 import { ownNodeFlags, withoutNodeOptions } from '../../base/launch/own-program.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
-import { plainText } from '../../base/plain-text.ts';
-import { lastChars } from '../../base/shortened.ts';
 import { version } from '../../base/system/version.ts';
-import { complain } from '../complain.ts';
+import { plainText } from '../../base/text/plain-text.ts';
+import { lastChars } from '../../base/text/shortened.ts';
+import { complain } from '../output/complain.ts';
 import { tools } from './tools.ts';
 
 export interface McpOptions {

@@ -10,9 +10,9 @@ import {
   object,
   oneOf,
   parseObject,
-} from '../../base/json-check.ts';
+} from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { suggest } from '../../base/suggest.ts';
+import { suggest } from '../../base/text/suggest.ts';
 import { recoveries } from '../../etcd/recovery.ts';
 import type {
   CheckOptions,

@@ -1,10 +1,10 @@
 /** Connects a session to standard input and output. However this process ends, the library's host then ends the cluster. */
 
 import { createInterface } from 'node:readline';
-import { noticeText } from '../../base/notice.ts';
-import { atPlace, type Qualifier } from '../../base/qualifier.ts';
-import { complain } from '../complain.ts';
+import { noticeText } from '../../base/notices/notice.ts';
+import { atPlace, type Qualifier } from '../../base/notices/qualifier.ts';
 import { exitCode } from '../exit-codes.ts';
+import { complain } from '../output/complain.ts';
 import { Session } from './session.ts';
 
 /** How often a session whose input has closed looks whether its parent is still there. */

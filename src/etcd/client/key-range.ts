@@ -1,5 +1,5 @@
 /** The ranges of keys that etcd's requests name. */
-import { bytesOfText } from '../../base/byte-text.ts';
+import { bytesOfText } from '../../base/text/byte-text.ts';
 
 /** The first key that there can be. As the end of a range, it means that there is none. */
 export const zeroByte = Buffer.of(0);

@@ -1,8 +1,8 @@
 /** Reaches the etcds that the supervisor knows. If that fails, says why, and how to mend it in clusterctl.yaml. */
 
+import { withDeadline } from '../../base/async/deadline.ts';
 import { RefusedCertificate } from '../../base/certificates/handshake.ts';
-import { withDeadline } from '../../base/deadline.ts';
-import { type HttpAnswer, httpRequest } from '../../base/http-request.ts';
+import { type HttpAnswer, httpRequest } from '../../base/http/http-request.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { isSecure, type MemberEndpoint } from '../member-endpoint.ts';
 import { authorityOf, type DialTarget, openSocket, type SocketAddress, textOf } from './socket.ts';

@@ -3,8 +3,8 @@
  * have certainly not been carried out, so that no write happens twice.
  */
 
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import type { Random } from '../../base/ports.ts';
-import { quorumOf } from '../../base/quorum.ts';
 import { statusCode } from '../grpc/status.ts';
 import type { CallFailure } from './call-failure.ts';
 

@@ -1,6 +1,6 @@
 /** Reads the answers of a method that takes one request and streams its answers, such as Maintenance.Snapshot. */
 
-import { Inbox } from '../../base/inbox.ts';
+import { Inbox } from '../../base/async/inbox.ts';
 import type { MethodPath, RequestOf, ResponseOf } from '../proto/methods.ts';
 import { Attempts } from './attempts.ts';
 import type { CallFailure } from './call-failure.ts';

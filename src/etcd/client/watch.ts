@@ -3,7 +3,7 @@
  * keeps track of that. Each watch has a stream of its own, so that a slow reader holds up nobody else.
  */
 
-import { Inbox } from '../../base/inbox.ts';
+import { Inbox } from '../../base/async/inbox.ts';
 import { rpcErrors, statusCode } from '../grpc/status.ts';
 import { type WatchCreateRequest, type WatchResponse, watchCreateRequest } from '../proto/etcdserverpb-watch.ts';
 import { type CallFailure, cancelledFailure } from './call-failure.ts';

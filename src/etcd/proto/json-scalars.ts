@@ -1,5 +1,5 @@
 /** Converts JSON strings and numbers to the scalars of messages, with the rules of Go's protojson. No integer passes through a double. */
-import type { Work } from '../../base/work.ts';
+import type { Work } from '../../base/async/work.ts';
 
 const ranges: Readonly<Record<string, readonly [least: bigint, greatest: bigint]>> = {
   enum: [-(2n ** 31n), 2n ** 31n - 1n],

@@ -1,6 +1,7 @@
 /** Cuts a JSON value whose syntax was checked into tokens. The errors are those of Go's protojson. A token may be megabytes long. */
+
+import type { Work } from '../../base/async/work.ts';
 import { goQuote } from '../../base/go/quote.ts';
-import type { Work } from '../../base/work.ts';
 import { isSpace } from './json-syntax.ts';
 import type { JsonText } from './json-values.ts';
 

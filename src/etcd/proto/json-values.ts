@@ -1,5 +1,5 @@
 /** Cuts a stream of bytes into JSON values. As in Go's encoding/json, a value ends with its last bracket, whatever follows it. */
-import type { Work } from '../../base/work.ts';
+import type { Work } from '../../base/async/work.ts';
 import { isSpace, JsonSyntax } from './json-syntax.ts';
 
 declare const checked: unique symbol;

@@ -2,8 +2,9 @@
  * Reads messages from JSON as Go's protojson does with etcd's options: unknown fields and unknown names of enums are ignored. Clients of the
  * gateway see the errors, so the texts are Go's, too. Each field is encoded as it is read, so a million of them need no million objects.
  */
+
+import type { Work } from '../../base/async/work.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import type { Work } from '../../base/work.ts';
 import { clamp } from './go-rules.ts';
 import { bytesOf, integerOf } from './json-scalars.ts';
 import { JsonError, JsonTokens, type Token } from './json-tokens.ts';

@@ -2,7 +2,7 @@
  * Encodes a message from fields that become known one by one. The length of a nested message is only known at its end, so all lengths are
  * put in place afterwards. Each byte is copied once for that, however deep it is.
  */
-import type { Work } from '../../base/work.ts';
+import type { Work } from '../../base/async/work.ts';
 import { sizeVarint, Writer, wireType } from './codec.ts';
 import type { Field } from './table.ts';
 

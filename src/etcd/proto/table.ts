@@ -2,7 +2,7 @@
  * A message is a table of fields, from which its TypeScript type, its decoder and its encoder are derived.
  * The encoding is gogo's: fields are in the order of their numbers, proto3 zeros are omitted, and repeated scalars are packed.
  */
-import { bytesOfText, textOfBytes } from '../../base/byte-text.ts';
+import { bytesOfText, textOfBytes } from '../../base/text/byte-text.ts';
 import { Reader, sizeDelimited, sizeVarint, sizeVarint64, Writer, wireType } from './codec.ts';
 import { type Decoder, generateDecoder } from './decoder.ts';
 import { clampedInt64, unexpectedField } from './go-rules.ts';
@@ -148,7 +148,7 @@ export const string: ValueCodec<string> = {
   write: (writer, value) => writer.delimited(Buffer.from(value)),
 };
 
-/** A string that clients may send in any encoding, because Go does not check it. The text keeps all bytes: see base/byte-text.ts. */
+/** A string that clients may send in any encoding, because Go does not check it. The text keeps all bytes: see base/text/byte-text.ts. */
 export const anyString: ValueCodec<string> = {
   ...string,
   read: (reader) => textOfBytes(reader.bytesView()),

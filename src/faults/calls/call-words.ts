@@ -1,5 +1,5 @@
 /** The fault `call` as words, as JSON, and as a sentence. Pure. */
-import { listed } from '../../base/english.ts';
+
 import {
   type Fields,
   flag,
@@ -10,8 +10,9 @@ import {
   orNull,
   text,
   variants,
-} from '../../base/json-check.ts';
+} from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { listed } from '../../base/text/english.ts';
 import { type CallEffect, type CallFault, needsHttp1 } from '../model/call.ts';
 import { formatLinks, type LinkSpec, linksField, parseLinks } from '../model/link-words.ts';
 import {

@@ -1,6 +1,7 @@
 /** Counts the calls on all links, decides which of them a rule hits, and keeps a trace. Pure. */
-import { firstOf } from '../../base/english.ts';
+
 import type { Random } from '../../base/ports.ts';
+import { firstOf } from '../../base/text/english.ts';
 import {
   type CallPhase,
   type CallRecord,

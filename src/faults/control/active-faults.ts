@@ -1,5 +1,5 @@
 /** The active faults of a run. Reports their changes as events and log lines; other files decide on the changes. */
-import { SerialQueue } from '../../base/serial-queue.ts';
+import { SerialQueue } from '../../base/async/serial-queue.ts';
 import type { Aftermath, FaultFacts } from '../../supervisor/observe/model.ts';
 import { composeLinks } from '../links/compose.ts';
 import type { FaultKind } from '../model/kind.ts';

@@ -1,5 +1,5 @@
 /** Heals a fault when its time is over. If it cannot be undone yet, for want of a quorum for example, tries again until it is. */
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
 import type { FaultProcesses } from '../model/processes.ts';
 import type { Outcome } from '../model/tools.ts';
 

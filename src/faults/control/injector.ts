@@ -1,5 +1,5 @@
 /** Injects faults, and reports each as effective only after its effect has been observed. */
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';

@@ -1,5 +1,5 @@
 /** Undoes the faults that a killed run has left: changes of membership, and alarms. */
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { readAlarmNote, removeAlarmNote } from '../../supervisor/etcd/fault-notes.ts';
 import { finishChanges, type Replace } from '../etcd/unfinished-changes.ts';
 import { disarmAll } from '../kinds/alarm.ts';

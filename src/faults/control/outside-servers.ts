@@ -3,8 +3,8 @@
  * If the owner of the server's port is unknown, the fault is carried out, and counts once the server has gone silent.
  */
 import { tmpdir } from 'node:os';
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { err } from '../../base/result.ts';
 import { clientStartTimeoutMs } from '../../supervisor/containers/process-containers.ts';
 import type { Address } from '../../supervisor/participant.ts';

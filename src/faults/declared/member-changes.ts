@@ -2,11 +2,11 @@
  * Changes the members and the leader of a declared cluster with the user's commands. The result of a command that fails
  * or times out is unknown, so it is retried, and `add` runs only right after a `remove` that has succeeded.
  */
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { SerialQueue } from '../../base/async/serial-queue.ts';
 import type { Clock } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
 import { isAwake } from '../model/live-state.ts';
 import type { FaultProcesses } from '../model/processes.ts';
 import { type DeclaredChanges, type FaultTools, type Outcome, requestSendMs, success } from '../model/tools.ts';

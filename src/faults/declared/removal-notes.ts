@@ -1,7 +1,7 @@
 /** An empty file in the state folder for each member of a declared cluster that may be removed. It outlasts the run. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { removeIfThere } from '../../supervisor/small-files.ts';
 
 function noteOf(stateDir: string, member: string): string {

@@ -1,6 +1,6 @@
 /** Carries out a fault that waits for a file call. The tracer holds that call until the fault has taken effect. */
 import { invariant } from '../../base/assert.ts';
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { FileAim } from '../model/file-call.ts';

@@ -1,7 +1,8 @@
 /** The flags that aim a kill at a file call, as words and as JSON. Pure. */
-import { listed } from '../../base/english.ts';
-import { integerFrom, object, oneOf, orElse, text } from '../../base/json-check.ts';
+
+import { integerFrom, object, oneOf, orElse, text } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { listed } from '../../base/text/english.ts';
 import { aimedPeriods, type FileAim, fileCallTypes } from '../model/file-call.ts';
 import { type Flags, flagValue, flagWords, type Words } from '../model/words.ts';
 

@@ -1,6 +1,6 @@
 /** The disk of a process, as faults see it. A bundled member simulates its own; other processes need the tracer. */
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { awaitsStart, fileMatcher, fileName } from '../model/file-call.ts';
 import type { FaultProcesses } from '../model/processes.ts';

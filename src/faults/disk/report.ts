@@ -1,6 +1,6 @@
 /** Describes what a power failure has discarded, or why it is impossible. Pure. */
 
-import { counted } from '../../base/english.ts';
+import { counted } from '../../base/text/english.ts';
 import { fileCallText, fileName, noLossLine, unaimedCutLine } from '../model/file-call.ts';
 import type { Blindness, KeptReason, TracerResponse } from './protocol.ts';
 

@@ -3,8 +3,8 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { plainText } from '../../base/plain-text.ts';
 import { system } from '../../base/system/system.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import type { ProcessHandle } from '../model/processes.ts';
 import type { Unchecked } from '../model/write.ts';
 

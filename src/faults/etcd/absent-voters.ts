@@ -1,9 +1,10 @@
 /** Keeps `replace` from removing a member whose replacement etcd would refuse because another voter is absent. */
-import { listed } from '../../base/english.ts';
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import type { Clock } from '../../base/ports.ts';
 import { err } from '../../base/result.ts';
+import { listed } from '../../base/text/english.ts';
 import { addingNeedsOf } from '../../etcd/releases.ts';
 import type { ListedMember } from '../../supervisor/etcd/members.ts';
 import { isAwake } from '../model/live-state.ts';

@@ -1,9 +1,9 @@
 /** Adds --env and --etcd-version to the faults that restart processes, which then come back as another version. */
 
-import { listOf, oneOf, orElse, text } from '../../base/json-check.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { listOf, oneOf, orElse, text } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
-import { maskAssignment } from '../../base/shown-url.ts';
+import { maskAssignment } from '../../base/text/shown-url.ts';
 import { parseReleaseName, type ReleaseName, releaseNames } from '../../etcd/releases.ts';
 import type { Command, FaultKind, Plan, Traits, Verb } from '../model/kind.ts';
 import { type FaultTools, type Outcome, type ProcessTools, processCalled, success } from '../model/tools.ts';

@@ -23,9 +23,9 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { isAboutRights } from '../../etcd/client/call-failure.ts';

@@ -1,5 +1,5 @@
 /** Raises an alarm of a member. All members of its cluster then refuse writes, until the alarm is disarmed. */
-import { oneOf } from '../../base/json-check.ts';
+import { oneOf } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { removeAlarmNote, writeAlarmNote } from '../../supervisor/etcd/fault-notes.ts';

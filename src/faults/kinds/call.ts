@@ -1,6 +1,6 @@
 /** Fails single calls on links of the relay. The fault waits for its calls, and is over when it has hit them. */
 import { ok } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { type CallCommand, callFields, callFlags, callText, callWords, parseCall } from '../calls/call-words.ts';
 import { defineRelayFault } from '../links/on-links.ts';
 import { isHold } from '../model/call.ts';

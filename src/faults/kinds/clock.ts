@@ -1,5 +1,5 @@
 /** Makes the clock of a bundled member jump, jump back and forth, or drift. */
-import { numberFrom, object, where } from '../../base/json-check.ts';
+import { numberFrom, object, where } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import type { AdminClockRule } from '../../etcd/admin-protocol.ts';
 import { alike, type CommandOn, defineEtcdFault, type Plan, planOn } from '../model/kind.ts';

@@ -1,5 +1,5 @@
 /** Resets each relayed connection at a byte limit, so that a request can arrive and lose its response. */
-import { integerFrom } from '../../base/json-check.ts';
+import { integerFrom } from '../../base/json/json-check.ts';
 import { err } from '../../base/result.ts';
 import { defineLinkFault } from '../links/on-links.ts';
 import { planInScope } from '../model/link-resolver.ts';

@@ -4,8 +4,8 @@
  * unless the member has written more since.
  */
 
-import { flag, oneOf } from '../../base/json-check.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { flag, oneOf } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { dropFaultNote, readFaultNote, undoDamage } from '../../supervisor/etcd/fault-notes.ts';
 import { checkWalInDataDir, type Damage, damage as damageFiles, damages } from '../etcd/member-files.ts';

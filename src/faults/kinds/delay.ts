@@ -1,5 +1,5 @@
 /** Makes the messages on links arrive late. */
-import { numberFrom } from '../../base/json-check.ts';
+import { numberFrom } from '../../base/json/json-check.ts';
 import { err } from '../../base/result.ts';
 import { defineLinkFault } from '../links/on-links.ts';
 import { planInScope } from '../model/link-resolver.ts';

@@ -1,5 +1,5 @@
 /** Makes the disk of a process slow, failing or full. The process may exit when it cannot write or sync. */
-import { flag, numberFrom, object, oneOf, orElse, orNull, where } from '../../base/json-check.ts';
+import { flag, numberFrom, object, oneOf, orElse, orNull, where } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { hasDataFolder } from '../../supervisor/participant.ts';
 import { needsTracer } from '../disk/report.ts';

@@ -1,8 +1,9 @@
 /** Gives a member of etcd or of a declared Raft the first chance to win an election. */
-import { listed } from '../../base/english.ts';
-import { flag, listOf, numberFrom, orElse } from '../../base/json-check.ts';
-import { pause } from '../../base/pause.ts';
+
+import { pause } from '../../base/async/pause.ts';
+import { flag, listOf, numberFrom, orElse } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { listed } from '../../base/text/english.ts';
 import { canLead, electorateAmong, isInCluster, isRaft } from '../../supervisor/participant.ts';
 import { type ElectionResult, type ElectionTools, holdElection } from '../elections/election.ts';
 import { admitLinks, trafficOn, whyUnreached } from '../links/on-links.ts';

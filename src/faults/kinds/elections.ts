@@ -1,8 +1,8 @@
 /** An election storm: the leadership moves after each interval. Effective after the first transfer. */
 
-import { numberFrom } from '../../base/json-check.ts';
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { numberFrom } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { defineEtcdFault, planOnCluster } from '../model/kind.ts';
 import { namesOf } from '../model/link-resolver.ts';

@@ -1,5 +1,5 @@
 /** The verbs that inject no fault, but heal or list the active ones. The controller carries them out. Pure. */
-import { listOf, text } from '../../base/json-check.ts';
+import { listOf, text } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import type { CommandOn, Verb } from '../model/kind.ts';
 import { targetField, whom, withTarget } from '../model/words.ts';

@@ -1,9 +1,9 @@
 /** Kills a process, optionally as a power failure, at once or before a file call. It stays down until the fault is healed. */
 
 import { invariant } from '../../base/assert.ts';
-import { flag, oneOf, orElse } from '../../base/json-check.ts';
+import { flag, oneOf, orElse } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { hasDataFolder } from '../../supervisor/participant.ts';
 import { aimSteps, fileCallsOf } from '../disk/aim-steps.ts';

@@ -4,10 +4,10 @@
  */
 import { type ExecFileOptions, execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { numberFrom, object, oneOf, where } from '../../base/json-check.ts';
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
+import { SerialQueue } from '../../base/async/serial-queue.ts';
+import { numberFrom, object, oneOf, where } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
 import { readProc } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { type CommandOn, defineProcessFault, planOn } from '../model/kind.ts';

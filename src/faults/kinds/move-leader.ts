@@ -1,6 +1,7 @@
 /** Makes the leader hand over to another member. */
-import { orElse, orNull } from '../../base/json-check.ts';
-import { pause } from '../../base/pause.ts';
+
+import { pause } from '../../base/async/pause.ts';
+import { orElse, orNull } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { canLead } from '../../supervisor/participant.ts';
 import { defineEtcdFault, type Plan } from '../model/kind.ts';

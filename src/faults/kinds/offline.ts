@@ -3,9 +3,9 @@
  * cuts a member off from its clients, so it is refused if they would not notice.
  */
 
-import { listed } from '../../base/english.ts';
-import { listOf } from '../../base/json-check.ts';
+import { listOf } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { listed } from '../../base/text/english.ts';
 import { isEtcd, isRemoteMember, testCaller } from '../../supervisor/participant.ts';
 import { admitLinks, defineLinkFault, watchLinks, whyUnreached } from '../links/on-links.ts';
 import type { FaultKind, Plan } from '../model/kind.ts';

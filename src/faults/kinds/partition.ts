@@ -1,7 +1,7 @@
 /** Cuts links, in one of several shapes. */
 
 import { unreachable } from '../../base/assert.ts';
-import { listOf, oneOf, orElse, orNull, variants } from '../../base/json-check.ts';
+import { listOf, oneOf, orElse, orNull, variants } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { cutModes } from '../../etcd/admin-protocol.ts';
 import { canLead, electorateAmong } from '../../supervisor/participant.ts';

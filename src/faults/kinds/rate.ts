@@ -1,5 +1,5 @@
 /** Limits how many bytes each connection on links of the relay carries in a second. */
-import { integerFrom } from '../../base/json-check.ts';
+import { integerFrom } from '../../base/json/json-check.ts';
 import { err } from '../../base/result.ts';
 import { defineLinkFault } from '../links/on-links.ts';
 import { planInScope } from '../model/link-resolver.ts';

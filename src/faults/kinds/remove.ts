@@ -2,8 +2,9 @@
  * Removes a member from its cluster, which goes on as a smaller one. Undoing it adds a new member at the same address:
  * etcd never takes one back that it has removed. In a declared cluster, the user's commands do both.
  */
-import { flag, orElse } from '../../base/json-check.ts';
-import { pause } from '../../base/pause.ts';
+
+import { pause } from '../../base/async/pause.ts';
+import { flag, orElse } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { hasToBeReplaced, hasToJoin, replaceData, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';

@@ -3,9 +3,9 @@
  * address or at another, and it starts with an empty folder. Observed when the new member runs, and votes.
  */
 
-import { flag, numberFrom, orElse } from '../../base/json-check.ts';
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { flag, numberFrom, orElse } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';

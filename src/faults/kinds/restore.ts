@@ -6,9 +6,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { flag, integerFrom } from '../../base/json-check.ts';
-import { pollUntil } from '../../base/poll-until.ts';
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { flag, integerFrom } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import {
   readFaultNote,

@@ -1,5 +1,5 @@
 /** Restarts the members of a cluster or the instances of an entry one after the other, or all running processes if there is no cluster. */
-import { orElse, text } from '../../base/json-check.ts';
+import { orElse, text } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { defineRestartFault, type RestartChange, restartFields } from '../etcd/restart-change.ts';
 

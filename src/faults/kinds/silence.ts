@@ -1,5 +1,5 @@
 /** Makes the open connections on links drop all packets for good, as after a fail-over or a NAT timeout. */
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { err } from '../../base/result.ts';
 import { defineRelayFault } from '../links/on-links.ts';
 import { planInScope } from '../model/link-resolver.ts';

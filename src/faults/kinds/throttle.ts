@@ -1,8 +1,8 @@
 /** Suspends and resumes a process many times a second. Effective when the kernel reports it as suspended. */
 
-import { where } from '../../base/json-check.ts';
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { where } from '../../base/json/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { type CommandOn, defineProcessFault, planOn } from '../model/kind.ts';
 import { findProcess, type ProcessTools, processCalled, type Steps, success } from '../model/tools.ts';

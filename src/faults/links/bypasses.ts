@@ -1,7 +1,8 @@
 /** Finds the connections between participants that do not pass the relay, so that no fault at a call reaches them. */
-import { plainText } from '../../base/plain-text.ts';
+
 import { unixPathsOf } from '../../base/system/proc-net.ts';
 import { system } from '../../base/system/system.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { storeOfSocket } from '../../supervisor/services/protocols.ts';
 import type { Service } from '../../supervisor/services/service.ts';
 import type { ProcessHandle } from '../model/processes.ts';

@@ -1,10 +1,10 @@
 /** Finds what a fault on the relay's links leaves untouched, so that the fault can say it. */
 
 import { basename } from 'node:path';
-import { plainText } from '../../base/plain-text.ts';
 import { filesOf, isHidden } from '../../base/system/proc.ts';
 import { udpSockets, unixPathsOf } from '../../base/system/proc-net.ts';
 import { system } from '../../base/system/system.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { formatAddress, isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { protocolAtPort } from '../../supervisor/services/protocols.ts';
 import type { Service } from '../../supervisor/services/service.ts';

@@ -1,5 +1,5 @@
 /** The calls with which a process changes its data folder, and how a fault is aimed at one. Pure. */
-import { counted } from '../../base/english.ts';
+import { counted } from '../../base/text/english.ts';
 
 /** In the order of `CallType` in disk.h. `truncate` includes O_TRUNC, and an allocation that extends a file. */
 export const fileCallTypes = ['write', 'sync', 'rename', 'truncate', 'delete'] as const;

@@ -1,5 +1,5 @@
 /** The definition of a fault kind: syntax, planning and execution. Only functions that take tools are impure. */
-import type { Fields } from '../../base/json-check.ts';
+import type { Fields } from '../../base/json/json-check.ts';
 import { ok, type Result } from '../../base/result.ts';
 import type { Aftermath, Holder } from '../../supervisor/observe/model.ts';
 import type { LinkRule } from './link-backend.ts';

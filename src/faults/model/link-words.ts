@@ -1,5 +1,5 @@
 /** The selection of links and messages for link faults, as arguments and as JSON. Pure. */
-import { flag, listOf, object, orNull, text, variants, where } from '../../base/json-check.ts';
+import { flag, listOf, object, orNull, text, variants, where } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { FlagRequirement } from './requirements.ts';
 import type { Target } from './target-resolver.ts';

@@ -1,6 +1,6 @@
 /** Says what `stale-primary` can do, and has done, to the calls that the relay has seen. Pure. */
-import { counted } from '../../base/english.ts';
-import { plainText } from '../../base/plain-text.ts';
+import { counted } from '../../base/text/english.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import type { Aftermath, CallFacts, ReadOnlyObstacle } from '../../supervisor/observe/model.ts';
 import type { Link } from './link-backend.ts';
 import { hasLink } from './link-resolver.ts';

@@ -1,6 +1,7 @@
 /** Which etcd member a client depends on: for the target `used-by:`, and for the cause of a failure. Pure. */
-import { listed } from '../../base/english.ts';
+
 import { err, ok, type Result } from '../../base/result.ts';
+import { listed } from '../../base/text/english.ts';
 import { type EtcdHolding, etcdHoldings, type Holder } from '../../supervisor/observe/model.ts';
 import { isEtcd } from '../../supervisor/participant.ts';
 import type { Link } from './link-backend.ts';

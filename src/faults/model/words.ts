@@ -1,7 +1,8 @@
 /** The arguments of a fault: operands, flags and their values. Pure. */
-import { formatDuration, parseDuration } from '../../base/duration.ts';
-import { numberFrom, text } from '../../base/json-check.ts';
+
+import { numberFrom, text } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { formatDuration, parseDuration } from '../../base/text/duration.ts';
 
 /** The longest delay. To Raft, a slower link looks like a cut link. */
 export const delayMaxMs = 60_000;

@@ -1,5 +1,5 @@
 /** Notices a share that its writer may have meant as a fraction. A number without `%` is a percentage too. Pure. */
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import { formatShare, shareOf } from '../model/words.ts';
 import type { FaultCommand } from '../table.ts';
 

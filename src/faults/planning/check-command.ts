@@ -1,6 +1,6 @@
 /** Checks faults that other programs send as JSON. docs/spec/control-protocol.md describes their fields. Pure. */
 
-import { numberFrom, object, oneOf } from '../../base/json-check.ts';
+import { numberFrom, object, oneOf } from '../../base/json/json-check.ts';
 import { err, type Result } from '../../base/result.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { type FaultCommand, faultVerbs, type Injection, isInjection, verbCalled } from '../table.ts';

@@ -1,8 +1,8 @@
 /** Parses and formats the arguments of a fault, such as `partition --isolate leader`. Pure. */
-import type { Hint } from '../../base/qualifier.ts';
-import { repeatedFlagHint } from '../../base/repeated-flag.ts';
+import type { Hint } from '../../base/notices/qualifier.ts';
+import { repeatedFlagHint } from '../../base/notices/repeated-flag.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { shellWord, shellWords } from '../../base/shell-word.ts';
+import { shellWord, shellWords } from '../../base/shell/shell-word.ts';
 import type { Verb } from '../model/kind.ts';
 import { type Flags, flagValue, formatMs, milliseconds, splitWords } from '../model/words.ts';
 import { type FaultCommand, faultVerbs, type Injection, isInjection, kindOf, verbCalled, verbOf } from '../table.ts';

@@ -1,6 +1,6 @@
 /** Splits a stored JSON document into fields, so that a time or an id in it does not hide a lost update. Pure. */
 
-import { parseJson } from '../../base/json-value.ts';
+import { parseJson } from '../../base/json/json-value.ts';
 import { keyPattern } from './labels.ts';
 
 type Field = readonly [path: readonly string[], value: string];

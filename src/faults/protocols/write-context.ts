@@ -1,6 +1,6 @@
 /** The state that the readers of all connections share. It reduces values to what a `Write` may contain. Pure. */
 import { createHash } from 'node:crypto';
-import { plainText } from '../../base/plain-text.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import type { Digest, Unchecked, Write } from '../model/write.ts';
 import { jsonFields, unorderedText } from './json-fields.ts';
 import { keyPattern } from './labels.ts';

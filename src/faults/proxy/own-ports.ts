@@ -5,7 +5,7 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type TcpNetConnectOpts } from 'node:net';
-import { SerialQueue } from '../../base/serial-queue.ts';
+import { SerialQueue } from '../../base/async/serial-queue.ts';
 import { onLoopback } from '../../base/system/loopback.ts';
 import { tcpSockets } from '../../base/system/proc-net.ts';
 import { system } from '../../base/system/system.ts';

@@ -6,7 +6,7 @@
 
 import type { Server, Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import type { Random } from '../../base/ports.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { tcpSockets } from '../../base/system/proc-net.ts';

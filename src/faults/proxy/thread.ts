@@ -1,9 +1,9 @@
 /** The supervisor's handle on the proxy thread, which starts with the first command. */
 
 import type { Worker } from 'node:worker_threads';
-import type { Notice } from '../../base/notice.ts';
+import type { Notice } from '../../base/notices/notice.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { startThread } from '../../base/own-files.ts';
-import { qualifier } from '../../base/qualifier.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import { observedCaller } from '../../supervisor/participant.ts';

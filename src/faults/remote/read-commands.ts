@@ -1,12 +1,12 @@
 /** Reads the commands for faults as people name them: by a ready-made set, by a file, or within a scenario. */
 import { resolve } from 'node:path';
 import * as z from 'zod';
-import { parseDuration } from '../../base/duration.ts';
 import { readYaml } from '../../base/files/checked-yaml.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { parseDuration } from '../../base/text/duration.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { type FaultCommands, withinDefaultMs } from './commands.ts';
 import { readyMade } from './ready-made.ts';

@@ -5,10 +5,10 @@
 
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import type { MemberStatus } from '../../etcd/member-status.ts';
 import type { RemoteMember } from '../../supervisor/observe/remote-member.ts';
 import type { Plan } from '../model/kind.ts';

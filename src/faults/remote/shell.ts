@@ -4,9 +4,9 @@ import { randomUUID } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { withDeadline } from '../../base/deadline.ts';
+import { withDeadline } from '../../base/async/deadline.ts';
 import { err, ok } from '../../base/result.ts';
-import { runShell, type Shell, type ShellPlace, standBy } from '../../base/shell.ts';
+import { runShell, type Shell, type ShellPlace, standBy } from '../../base/shell/shell.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import { type Outcome, success } from '../model/tools.ts';
 

@@ -1,5 +1,5 @@
 /** Detects a proxy variable that would capture requests between the processes of a run. Pure. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 
 const proxyVariables = ['http_proxy', 'HTTP_PROXY', 'all_proxy', 'ALL_PROXY'];
 const loopbackHosts = ['localhost', '127.0.0.1'];

@@ -1,6 +1,7 @@
 /** Gives processes, and clients beside the run, addresses of their own for the others. These lead through the relay. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { Relay } from '../../faults/links/relay.ts';
 import { needsRelay, roleTargets } from '../../faults/model/target-resolver.ts';

@@ -1,7 +1,7 @@
 /** The environment variables that tell programs beside a run about it. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { expand, referencedVariables } from '../../base/expand.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { expand, referencedVariables } from '../../base/shell/expand.ts';
 import { releaseVariable } from '../../etcd/releases.ts';
 import { variablePart } from '../../supervisor/config/ports.ts';
 import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';

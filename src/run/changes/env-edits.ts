@@ -1,6 +1,6 @@
 /** Finds what an edit of the env files has brought that the edit's author does not expect. */
 import { resolve } from 'node:path';
-import { atPlace, type Qualifier, type QualifierCode } from '../../base/qualifier.ts';
+import { atPlace, type Qualifier, type QualifierCode } from '../../base/notices/qualifier.ts';
 import type { ControlWarning } from '../../supervisor/control/protocol.ts';
 import { theEnvironment, type Variable } from '../../supervisor/env-file/merge.ts';
 import type { RunPlan } from '../project/plan.ts';

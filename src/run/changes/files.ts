@@ -7,8 +7,8 @@ import {
   pipedFiles,
   type UnrenewedPipe,
 } from '../../base/files/piped-files.ts';
-import { isQualifier, type Notice, noticeText } from '../../base/notice.ts';
-import { atPlace, type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { isQualifier, type Notice, noticeText } from '../../base/notices/notice.ts';
+import { atPlace, type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { RunFiles } from '../../supervisor/commands.ts';

@@ -5,7 +5,7 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { Handler } from '../../supervisor/control/connection.ts';
 import { listRun, unlistRun } from '../../supervisor/control/living-runs.ts';

@@ -1,10 +1,17 @@
 /** Opens the remote control of a run on a private socket, and on a loopback port if requested. */
 
 import { resolve } from 'node:path';
-import type { Activity } from '../../base/activity.ts';
-import { endsTest, isQualifierCode, type Qualifier, qualifier, qualifiersOf, rowOf } from '../../base/qualifier.ts';
+import type { Activity } from '../../base/async/activity.ts';
+import { SerialQueue } from '../../base/async/serial-queue.ts';
+import {
+  endsTest,
+  isQualifierCode,
+  type Qualifier,
+  qualifier,
+  qualifiersOf,
+  rowOf,
+} from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
 import { version } from '../../base/system/version.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { tryOr } from '../../base/try-or.ts';

@@ -1,7 +1,7 @@
 /** Watches the processes that a request starts, so that the reply can name those that fail at once. */
 
 import { setMaxListeners } from 'node:events';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { ok, type Result } from '../../base/result.ts';
 import type { ControlWarning } from '../../supervisor/control/protocol.ts';
 import type { OutputExcerpt } from '../../supervisor/output/excerpt.ts';

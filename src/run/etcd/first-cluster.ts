@@ -1,6 +1,6 @@
 /** Finds the etcd cluster that a load uses. Its clients take all their endpoints for members of one cluster, but a Procfile may run several. */
 
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { targetOf } from '../../etcd/client/member-socket.ts';
 import type { TlsSettings } from '../../etcd/client/socket.ts';

@@ -1,9 +1,9 @@
 /** Finds the client endpoint of an etcd in the settings, or in the etcd's command line, environment or config file. */
 
 import { resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { EtcdSettings } from '../../supervisor/config/setting-schemas.ts';
 import { resolveEndpoint } from '../../supervisor/config/settings.ts';

@@ -1,6 +1,6 @@
 /** Explains the exit of a generated member that has been removed from its cluster from outside, as by `etcdctl member remove`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import { isAboutRights } from '../../etcd/client/call-failure.ts';
 import type { FaultController } from '../../faults/control/controller.ts';
 import { type ClientPool, withClientPool } from '../../faults/etcd/client-pool.ts';

@@ -3,8 +3,8 @@
  * nothing but ordinary changes. That is also why revisions go on.
  */
 import { rmSync } from 'node:fs';
-import type { Activity } from '../../base/activity.ts';
-import { pause } from '../../base/pause.ts';
+import type { Activity } from '../../base/async/activity.ts';
+import { pause } from '../../base/async/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { isAboutRights } from '../../etcd/client/call-failure.ts';

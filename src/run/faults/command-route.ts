@@ -1,8 +1,8 @@
 /** Leads the connections of an action's command through the relay. */
 
 import { invariant } from '../../base/assert.ts';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { commandCaller } from '../../supervisor/participant.ts';
 import { seenBy } from '../addresses/own-addresses.ts';
 import { besideRunEnv } from '../addresses/variables.ts';

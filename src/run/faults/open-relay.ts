@@ -1,6 +1,6 @@
 /** Opens the relay and the tap of a run, chooses how connections get into them, and tells the user which way that is. */
 
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Feature } from '../../base/system/platform.ts';
 import { Relay } from '../../faults/links/relay.ts';

@@ -1,5 +1,5 @@
 /** Decides whose disks a run traces, and builds the tracer only if there are any. */
-import { asHint, qualifier } from '../../base/qualifier.ts';
+import { asHint, qualifier } from '../../base/notices/qualifier.ts';
 import { err } from '../../base/result.ts';
 import type { Feature } from '../../base/system/platform.ts';
 import { DiskTracers, tracingIsOff } from '../../faults/disk/tracers.ts';

@@ -3,10 +3,10 @@
  * again, says what is lost, and knows which processes cannot start.
  */
 import { closeSync, existsSync, openSync, statSync } from 'node:fs';
-import { listed } from '../../base/english.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { movedPath } from '../../base/paths.ts';
-import { qualifier } from '../../base/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { listed } from '../../base/text/english.ts';
 import { tryOr } from '../../base/try-or.ts';
 import type { FolderMove } from '../../supervisor/control/protocol.ts';
 import { programWord } from '../../supervisor/plan.ts';

@@ -2,9 +2,10 @@
  * The entry point of a run into everything that keeps a test from development. Every run has it: `start` records its data here, so that
  * later tests can recognize that data.
  */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { qualifier } from '../../base/qualifier.ts';
+
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import type { ServiceMonitor } from '../../supervisor/services/monitor.ts';

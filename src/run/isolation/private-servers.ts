@@ -1,9 +1,9 @@
 /** Keeps the programs of a test from outside servers: it chooses their routing, and gives them its variables and launchers. */
 import { join } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { isQualifier } from '../../base/notice.ts';
-import { endedText, type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { isQualifier } from '../../base/notices/notice.ts';
+import { endedText, type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { Relay } from '../../faults/links/relay.ts';
 import type { CallJudge } from '../../faults/proxy/tap/call-judge.ts';
 import { type Participant, unrelayedCaller } from '../../supervisor/participant.ts';

@@ -12,10 +12,10 @@
  * | addresses that the test reaches       | while the test runs                | call-watch.ts         |
  */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { isQualifier } from '../../base/notice.ts';
-import { endsTest, type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { isQualifier } from '../../base/notices/notice.ts';
+import { endsTest, type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { answers } from '../../base/system/bind.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { ContainerRequest } from '../../supervisor/containers/owned-containers.ts';

@@ -1,7 +1,7 @@
 /** Releases up to 0.10.0 kept one log history for all checkouts that link the same Procfile. This module finds a checkout's part in that history. */
 import { constants, cpSync, existsSync, renameSync, rmSync } from 'node:fs';
 import { basename } from 'node:path';
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { originAt, socketsOf, stateHomeOf } from '../../supervisor/control/origin.ts';
 import { controlFolder, formerSource, type Source, sourceText } from '../../supervisor/control/path.ts';

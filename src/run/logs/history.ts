@@ -1,6 +1,6 @@
 /** Writes the log history that `clusterctl logs` reads. A write error does not stop the run. */
 
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { controlFolder, type Source } from '../../supervisor/control/path.ts';
 import { type HistoryLimits, historyFolder } from '../../supervisor/history/files.ts';

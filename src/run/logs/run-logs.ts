@@ -1,8 +1,8 @@
 /** The logs of a run: a channel for each name, which feeds the history, the observer and the listeners. */
 
 import { setMaxListeners } from 'node:events';
-import { plainText } from '../../base/plain-text.ts';
-import type { QualifierLevel } from '../../base/qualifier.ts';
+import type { QualifierLevel } from '../../base/notices/qualifier.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { ownLogName } from '../../supervisor/history/files.ts';
 import type { Observer } from '../../supervisor/observe/observer.ts';
 import type { LogChannel, LogMux } from '../../supervisor/output/log-mux.ts';

@@ -1,6 +1,7 @@
 /** Chooses the ready check of a process. `start` and `check` share this, so that they reject the same settings. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+
 import { ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { portIn } from '../../supervisor/config/ports.ts';
 import { defaultTiming, type ReadyCheck } from '../../supervisor/ready/check.ts';

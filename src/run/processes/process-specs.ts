@@ -1,7 +1,7 @@
 /** Works out everything that is needed to start the processes of a run: ports, environment, folder and ready check. */
 
-import type { Notice } from '../../base/notice.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import type { Notice } from '../../base/notices/notice.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { adminSocketVariable, stopEarlyVariable } from '../../etcd/admin-protocol.ts';
 import type { DiskTracers } from '../../faults/disk/tracers.ts';

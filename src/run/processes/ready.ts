@@ -1,7 +1,7 @@
 /** Waits until all processes of a run are ready, and says why if the processes cannot become ready. */
 
 import { setMaxListeners } from 'node:events';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { withDependencies } from '../../supervisor/dependency-order.ts';
 import type { OutputExcerpt } from '../../supervisor/output/excerpt.ts';

@@ -1,7 +1,7 @@
 /** Keeps Python and Ruby from buffering their output in a pipe. Their lines would appear late, and a signal would end them unwritten. */
 import { mkdirSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { keepFile } from '../../supervisor/small-files.ts';
 import { userStateFolder } from '../../supervisor/user-state.ts';

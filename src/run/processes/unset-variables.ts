@@ -1,6 +1,6 @@
 /** Finds the variables of clusterctl that a process mentions although the variables have no value, which usually means a misspelt name. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { suggest } from '../../base/suggest.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { suggest } from '../../base/text/suggest.ts';
 import { isOurs, mentionedIn, neededBy, type Templates } from '../../supervisor/env-file/template.ts';
 import { tagVariable } from '../../supervisor/process/scan.ts';
 

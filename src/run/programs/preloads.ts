@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { delimiter, extname, join, parse } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { readOwnFile } from '../../base/own-files.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { programsFolder } from './programs.ts';
 
 /** What must lead a list variable, so that an interpreter loads a file. */

@@ -1,7 +1,7 @@
 /** The application that a program adds to a run: a process that is neither in the Procfile nor in `clusterctl.yaml`. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { portIn } from '../../supervisor/config/ports.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import { defaultRestart } from '../../supervisor/process/restart-policy.ts';

@@ -2,8 +2,8 @@
 
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { peekProjectFile } from '../../base/files/piped-files.ts';
-import { isQualifier } from '../../base/notice.ts';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { isQualifier } from '../../base/notices/notice.ts';
+import { type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { portsOf } from '../../supervisor/config/ports.ts';
 import { procfileIdentity, realPath } from '../../supervisor/control/path.ts';

@@ -1,6 +1,7 @@
 /** Warns of values that differ from what the env files seem to say. */
-import { firstOf } from '../../base/english.ts';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+
+import { type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
+import { firstOf } from '../../base/text/english.ts';
 import { describeInherited, inheritedReferences, type Reference } from '../../supervisor/env-file/inherited.ts';
 import { theEnvironment } from '../../supervisor/env-file/merge.ts';
 import { defaultEnvRules, laterWins } from '../../supervisor/env-file/rules.ts';

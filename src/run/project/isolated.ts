@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { system } from '../../base/system/system.ts';
 import { declaredPorts, portsOf } from '../../supervisor/config/ports.ts';
 import { type Config, emptyConfig } from '../../supervisor/config/settings.ts';

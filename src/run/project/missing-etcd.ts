@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import type { Config } from '../../supervisor/config/settings.ts';
 import { programOf, programWord, type Spec } from '../../supervisor/plan.ts';
 import type { RunOptions } from '../options.ts';

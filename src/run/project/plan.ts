@@ -1,10 +1,10 @@
 /** Reads the files of a run. The files say what to run, and with which settings. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { withPipes } from '../../base/files/piped-files.ts';
-import { isQualifier, type Notice } from '../../base/notice.ts';
-import type { Qualifier } from '../../base/qualifier.ts';
+import { isQualifier, type Notice } from '../../base/notices/notice.ts';
+import type { Qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { recoveryIn } from '../../etcd/recovery.ts';
 import { portProblems, portsOf } from '../../supervisor/config/ports.ts';
 import { type Config, withoutGroups } from '../../supervisor/config/settings.ts';

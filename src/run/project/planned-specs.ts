@@ -1,9 +1,9 @@
 /** Works out what the options choose to run: entries of the Procfile, or members of a generated cluster. */
 
 import { randomInt } from 'node:crypto';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { type Config, dependenciesOf, emptyConfig } from '../../supervisor/config/settings.ts';
 import { withDependencies } from '../../supervisor/dependency-order.ts';
 import type { Variable } from '../../supervisor/env-file/merge.ts';

@@ -1,8 +1,8 @@
 /** Combines the options of a run and `clusterctl.yaml` into the settings of one process. */
 
 import { resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { expand } from '../../base/expand.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { expand } from '../../base/shell/expand.ts';
 import { declaredPorts, type Instance, type Ports, portsOf } from '../../supervisor/config/ports.ts';
 import {
   type CopiedSettings,

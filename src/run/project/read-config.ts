@@ -1,7 +1,6 @@
 /** Reads the `clusterctl.yaml` that the user means, and says what is wrong with the file. */
 
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import {
   descriptorOf,
   hasProjectFile,
@@ -10,8 +9,9 @@ import {
   readProjectFile,
 } from '../../base/files/piped-files.ts';
 import { yamlBytesMax } from '../../base/files/text-file.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import type { CheckKeys, KnownProcesses } from '../../supervisor/config/parse.ts';
 import type { Settings } from '../../supervisor/config/setting-table.ts';

@@ -2,11 +2,11 @@
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { emptyPipeHints, readProjectFile } from '../../base/files/piped-files.ts';
 import { errnoCode } from '../../base/go/errno.ts';
-import { atPlace, type Qualifier, qualifier } from '../../base/qualifier.ts';
+import { atPlace, type Qualifier, qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { effectiveTemplates, mergeEnvFiles, type Variable } from '../../supervisor/env-file/merge.ts';
 import type { EnvFile, IsDeferred, Surroundings } from '../../supervisor/env-file/model.ts';

@@ -1,9 +1,9 @@
 /** Reads and parses the Procfile that the user means, and says what is wrong with it. */
 import { dirname, join } from 'node:path';
-import type { DecodedText } from '../../base/decode-text.ts';
 import { readProjectFile } from '../../base/files/piped-files.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
+import type { DecodedText } from '../../base/text/decode-text.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { type Procfile, parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { namesIn } from '../../supervisor/small-files.ts';

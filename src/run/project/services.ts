@@ -2,10 +2,10 @@
 
 import { isIPv6 } from 'node:net';
 import { dirname, resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { hasProjectFile } from '../../base/files/piped-files.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { Relay } from '../../faults/links/relay.ts';
 import { relayHost } from '../../faults/proxy/link-policy.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';

@@ -4,9 +4,9 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { plainText } from '../../base/plain-text.ts';
-import { qualifier } from '../../base/qualifier.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { errorText } from '../../etcd/client/call-failure.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';

@@ -1,6 +1,7 @@
 /** Decides what the members of a cluster that runs elsewhere are called, and where each is reached. Pure. */
-import { plainText } from '../../base/plain-text.ts';
+
 import { err, ok, type Result } from '../../base/result.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 
 /** A member as its cluster lists it. None of this is trusted. */
 export interface ListedMember {

@@ -1,8 +1,8 @@
 /** The state folder of a run. The run keeps the clusters and certificates in memory, and so stays the same run if git deletes the folder. */
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { qualifier } from '../../base/qualifier.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { qualifier } from '../../base/notices/qualifier.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { ClusterStore } from '../../supervisor/etcd/clusters-file.ts';
 import { makeFolder } from '../../supervisor/make-folder.ts';

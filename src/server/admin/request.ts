@@ -11,7 +11,7 @@ import {
   orElse,
   orNull,
   parseObject,
-} from '../../base/json-check.ts';
+} from '../../base/json/json-check.ts';
 import { err, type Result } from '../../base/result.ts';
 import { type AdminCommands, type AdminRequest, cutModes } from '../../etcd/admin-protocol.ts';
 

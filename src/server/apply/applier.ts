@@ -7,8 +7,8 @@
  */
 
 import { invariant, unreachable } from '../../base/assert.ts';
+import type { Work } from '../../base/async/work.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import type { Work } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
 import { alarmAction, alarmType } from '../../etcd/proto/etcdserverpb-maintenance.ts';
 import type { V2Request } from '../../etcd/proto/etcdserverpb-v2.ts';

@@ -3,9 +3,9 @@
  * client's error, or null. Only requests that pass may be proposed.
  */
 
-import { latin1Of } from '../../base/byte-text.ts';
-import { sortInSteps } from '../../base/sort.ts';
-import { finish, type Work } from '../../base/work.ts';
+import { sortInSteps } from '../../base/algorithms/sort.ts';
+import { finish, type Work } from '../../base/async/work.ts';
+import { latin1Of } from '../../base/text/byte-text.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
 import {
   type DeleteRangeRequest,

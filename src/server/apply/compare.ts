@@ -1,6 +1,6 @@
 /** The comparisons of transactions (etcd server/etcdserver/txn/txn.go, applyCompare). */
 
-import type { Work } from '../../base/work.ts';
+import type { Work } from '../../base/async/work.ts';
 import {
   type Compare,
   type CompareOperand,

@@ -2,7 +2,7 @@
  * Counts how many ranges cover each of a set of keys. Adding a range, removing it and asking for a key each take logarithmic time (a Fenwick
  * tree of the differences between neighbours). Keys are strings with one character per byte.
  */
-import { bisect } from '../../base/bisect.ts';
+import { bisect } from '../../base/algorithms/bisect.ts';
 export class KeyCover {
   readonly #keys: readonly string[];
   readonly #tree: Int32Array;

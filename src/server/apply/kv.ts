@@ -4,9 +4,9 @@
  */
 
 import { invariant } from '../../base/assert.ts';
-import { latin1Of } from '../../base/byte-text.ts';
+import type { Work } from '../../base/async/work.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import type { Work } from '../../base/work.ts';
+import { latin1Of } from '../../base/text/byte-text.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
 import {
   type CompactionRequest,

@@ -1,8 +1,8 @@
 /** Filters, sorts and limits a range of many keys, with pauses. range.ts does the same for few keys at once. */
 
+import { sortInSteps } from '../../base/algorithms/sort.ts';
+import type { Work } from '../../base/async/work.ts';
 import { ok, type Result } from '../../base/result.ts';
-import { sortInSteps } from '../../base/sort.ts';
-import type { Work } from '../../base/work.ts';
 import type { RpcError } from '../../etcd/grpc/status.ts';
 import {
   type RangeRequest,

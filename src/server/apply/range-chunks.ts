@@ -1,7 +1,7 @@
 /** Reads a range in the chunks of KV.RangeStream, all at one revision. The store may change between two chunks, and may be replaced. */
 
+import type { Work } from '../../base/async/work.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import type { Work } from '../../base/work.ts';
 import type { RpcError } from '../../etcd/grpc/status.ts';
 import { type RangeRequest, type RangeResponse, revisionHeader, sortTarget } from '../../etcd/proto/etcdserverpb-kv.ts';
 import { keyValue } from '../../etcd/proto/mvccpb.ts';

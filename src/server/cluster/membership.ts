@@ -4,8 +4,9 @@
  *
  * Invariants: no id is both a member and removed. No two members share a peer URL, except those of a bootstrap.
  */
+
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import { invariant, unreachable } from '../../base/assert.ts';
-import { quorumOf } from '../../base/quorum.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type ConfChange, confChangeType } from '../../etcd/proto/raftpb.ts';
 import { compareIds, formatId } from './ids.ts';

@@ -1,8 +1,8 @@
 /** Checks the flags, alone and against each other, before a member starts. The rules, their order and the error texts are etcd's. */
 
-import type { Duration } from '../../base/duration.ts';
 import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { Duration } from '../../base/text/duration.ts';
 import type { Release } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';
 import { type Level, levels } from '../log/record.ts';

@@ -1,8 +1,8 @@
 /** Turns the command line of `etcd`, its environment and its configuration file into a value that says what to do. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { goQuote } from '../../base/go/quote.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { defaultRecovery, recoveryIn, shortcutsOf } from '../../etcd/recovery.ts';
 import { type Release, takeRelease } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';

@@ -1,6 +1,7 @@
 /** Parses --auto-compaction-mode and --auto-compaction-retention. */
-import { parseDuration } from '../../base/duration.ts';
+
 import { err, ok, type Result } from '../../base/result.ts';
+import { parseDuration } from '../../base/text/duration.ts';
 
 export type CompactionPolicy =
   | { readonly mode: 'off' }

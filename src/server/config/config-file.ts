@@ -4,7 +4,7 @@
  */
 
 import { assignFlag, type ParsedFlags } from '../../base/go/flags.ts';
-import { isObject } from '../../base/json-check.ts';
+import { isObject } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Release } from '../../etcd/releases.ts';
 import type { EtcdFlags } from './environment.ts';

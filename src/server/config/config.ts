@@ -1,8 +1,8 @@
 /** The member's configuration: the checked settings from flags, environment or file, in the units that the code works in. */
 
 import { isIP } from 'node:net';
-import type { Duration } from '../../base/duration.ts';
 import { timerMsMax } from '../../base/ports.ts';
+import type { Duration } from '../../base/text/duration.ts';
 import type { Shortcuts } from '../../etcd/recovery.ts';
 import type { Release } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';

@@ -1,5 +1,5 @@
 /** The configuration in the form of etcd's log line "starting an etcd server". Operators and test suites read settings from that line. */
-import { Duration } from '../../base/duration.ts';
+import { Duration } from '../../base/text/duration.ts';
 import type { LogFields } from '../log/record.ts';
 import type { CompactionPolicy } from './compaction.ts';
 import type { EtcdConfig } from './config.ts';

@@ -1,8 +1,8 @@
 /** Applies ETCD_* variables. A flag wins over a variable, and a variable over the default. To set both for one option is an error. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { assignFlag, type ParsedFlags } from '../../base/go/flags.ts';
 import { goQuote } from '../../base/go/quote.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { Release } from '../../etcd/releases.ts';
 import { allFlags, environmentName, type FlagName, flagsOf, hasFlag } from './flags.ts';
 import type { StartupLines } from './startup-line.ts';

@@ -1,6 +1,6 @@
 /** v3 discovery: a member registers at another etcd, and waits there for the other founders. Keys and values are those of etcd 3.6.5. */
 import { posix } from 'node:path';
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
 import { timerMsMax } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type CallFailure, isAboutRights } from '../../etcd/client/call-failure.ts';

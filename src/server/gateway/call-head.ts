@@ -1,6 +1,6 @@
 /** Derives a call's metadata and deadline from the headers of an HTTP request, as grpc-gateway does. */
 import { err, ok, type Result } from '../../base/result.ts';
-import { shortened } from '../../base/shortened.ts';
+import { shortened } from '../../base/text/shortened.ts';
 import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import { binaryValueFault, isBinaryValue, Metadata } from '../grpc/metadata.ts';
 import { unitMs } from '../grpc/timeout.ts';

@@ -2,7 +2,7 @@
  * The requests in the body of an HTTP request: JSON values, one after the other, which become encoded messages. All bodies together get one
  * share of each turn of the event loop.
  */
-import type { Work } from '../../base/work.ts';
+import type { Work } from '../../base/async/work.ts';
 import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import { readJson } from '../../etcd/proto/json.ts';
 import { JsonValues } from '../../etcd/proto/json-values.ts';

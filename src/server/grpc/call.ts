@@ -3,7 +3,7 @@
  *
  * Hot path: there is one object per request. Whatever is rarely needed is in fields that usually stay null.
  */
-import { type Caller, type CancelListener, joinListeners } from '../../base/caller.ts';
+import { type Caller, type CancelListener, joinListeners } from '../../base/async/caller.ts';
 import { MessageAssembler, prefixBytes, writePrefix } from '../../etcd/grpc/framing.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../etcd/grpc/status.ts';
 import { frameFlag, frameHeaderBytes, frameType } from '../http2/frame.ts';

@@ -2,7 +2,7 @@
  * Calls from within the process: those of the JSON gateway, and those that locks and elections make. The same handlers answer them as the
  * calls of gRPC clients, with the same deadlines, limits and counters.
  */
-import { type Caller, type CancelListener, joinListeners } from '../../base/caller.ts';
+import { type Caller, type CancelListener, joinListeners } from '../../base/async/caller.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../etcd/grpc/status.ts';
 import type { CallContext, CallServer } from './call.ts';

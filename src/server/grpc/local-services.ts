@@ -2,7 +2,7 @@
  * Services that are called from within the process, for one of the server's clients (etcd server/proxy/grpcproxy/adapter). They see that
  * client's metadata, so it may do no more here than over its connection.
  */
-import { Inbox } from '../../base/inbox.ts';
+import { Inbox } from '../../base/async/inbox.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import type { CallContext } from './call.ts';

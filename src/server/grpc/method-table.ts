@@ -1,5 +1,5 @@
 /** The methods of a server with their counters, from which the `grpc_server_*` metrics are derived. */
-import { shortened } from '../../base/shortened.ts';
+import { shortened } from '../../base/text/shortened.ts';
 import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 
 /** Times calls from their start to their end. */

@@ -2,7 +2,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { boundRequests } from '../../base/bound-requests.ts';
+import { boundRequests } from '../../base/http/bound-requests.ts';
 import { systemClock } from '../http2/clock.ts';
 import { TurnShare } from '../http2/turn-share.ts';
 

@@ -1,6 +1,6 @@
 /** A call with one request and one response. */
 
-import type { Caller } from '../../base/caller.ts';
+import type { Caller } from '../../base/async/caller.ts';
 import { declaredLength, prefixBytes } from '../../etcd/grpc/framing.ts';
 import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import type { StreamConnection } from '../http2/stream.ts';

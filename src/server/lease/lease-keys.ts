@@ -3,8 +3,8 @@
  * repeatedly delay other requests by 100 ms and more.
  */
 
-import { latin1Of } from '../../base/byte-text.ts';
-import type { Work } from '../../base/work.ts';
+import type { Work } from '../../base/async/work.ts';
+import { latin1Of } from '../../base/text/byte-text.ts';
 import { PageTree } from '../mvcc/page-tree.ts';
 
 const numberBytes = 4;

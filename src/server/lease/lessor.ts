@@ -2,8 +2,9 @@
  * Which leases exist and which keys are attached to them, as the log says. This is the same on every member. Only the leader decides when
  * leases end (`primary.ts`), and then writes that to the log.
  */
+
+import type { Work } from '../../base/async/work.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import type { Work } from '../../base/work.ts';
 import type { LeaseBook } from '../mvcc/store-types.ts';
 import type { Backend } from '../storage/backend/backend.ts';
 import { deleteLease, putLease, readLeases, type StoredLease } from '../storage/schema/leases.ts';

@@ -5,8 +5,8 @@
  *
  * Times are in milliseconds of the caller's monotonic clock, which is never read here.
  */
-import { sortInSteps } from '../../base/sort.ts';
-import type { Work } from '../../base/work.ts';
+import { sortInSteps } from '../../base/algorithms/sort.ts';
+import type { Work } from '../../base/async/work.ts';
 import type { StoredLease } from '../storage/schema/leases.ts';
 import { TimeQueue } from './time-queue.ts';
 

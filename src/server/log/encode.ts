@@ -1,5 +1,5 @@
 /** Formats log records as etcd's zap does: as one JSON object per line, or as tab-separated columns. */
-import { Duration } from '../../base/duration.ts';
+import { Duration } from '../../base/text/duration.ts';
 import type { FieldValue, LogFields, LogFormat, LogRecord } from './record.ts';
 
 /** Returns the record as one line, which ends with a line feed. */

@@ -1,5 +1,5 @@
 /** The parts of a log line. */
-import type { Duration } from '../../base/duration.ts';
+import type { Duration } from '../../base/text/duration.ts';
 
 /** From the least severe to the most severe. A logger prints its own level and those after it. */
 export const levels = ['debug', 'info', 'warn', 'error', 'dpanic', 'panic', 'fatal'] as const;

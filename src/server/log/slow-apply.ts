@@ -1,5 +1,5 @@
 /** The log line by which operators notice an overloaded etcd (etcd server/etcdserver/txn/util.go). */
-import { Duration } from '../../base/duration.ts';
+import { Duration } from '../../base/text/duration.ts';
 import type { Logger } from './logger.ts';
 
 export interface SlowApply {

@@ -1,6 +1,7 @@
 /** The log line about a call with one answer that took longer than --warning-unary-request-duration. At the level debug, all calls get one. */
-import { Duration } from '../../base/duration.ts';
+
 import type { Clock } from '../../base/ports.ts';
+import { Duration } from '../../base/text/duration.ts';
 import type { Logger } from './logger.ts';
 
 /** Returns what to call with the time that a call of the method has taken. Unlike etcd, a member never logs keys and values. */

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { decodeBase64, encodeBase64, hashSync } from 'bcryptjs';
-import { bytesOfText } from '../../base/byte-text.ts';
+import { bytesOfText } from '../../base/text/byte-text.ts';
 import { hashBytes } from './byte-bcrypt.ts';
 
 export const saltBytes = 16;

@@ -1,9 +1,9 @@
 /** The options of --auth-token=jwt,…: a signature method, the files of its keys, and how long tokens live (etcd server/auth/options.go). */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
-import { parseDuration } from '../../base/duration.ts';
 import { readBytes } from '../../base/files/text-file.ts';
 import { pathErrorText } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { parseDuration } from '../../base/text/duration.ts';
 import { findMethod, type JwtMethod, JwtSigner, type KeyType } from './jwt-method.ts';
 
 const knownOptions: readonly string[] = ['sign-method', 'pub-key', 'priv-key', 'ttl'];

@@ -5,7 +5,7 @@
  * Verifying a signature takes 50 µs and more, so the last tokens are remembered.
  */
 
-import { parseObject } from '../../base/json-check.ts';
+import { parseObject } from '../../base/json/json-check.ts';
 import type { Clock } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';

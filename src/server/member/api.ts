@@ -3,9 +3,9 @@
  * what to ask; the member decides how consensus answers.
  */
 
-import type { Caller } from '../../base/caller.ts';
+import type { Caller } from '../../base/async/caller.ts';
+import type { Work } from '../../base/async/work.ts';
 import type { Result } from '../../base/result.ts';
-import type { Work } from '../../base/work.ts';
 import type { RpcError } from '../../etcd/grpc/status.ts';
 import type { LeaseTimeToLiveRequest } from '../../etcd/proto/etcdserverpb-lease.ts';
 import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';

@@ -3,7 +3,7 @@
  * is what the log leads to, and upkeep is what the member does without being asked.
  */
 
-import type { Caller } from '../../base/caller.ts';
+import type { Caller } from '../../base/async/caller.ts';
 import { err, type Result } from '../../base/result.ts';
 import type { RpcError } from '../../etcd/grpc/status.ts';
 import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';

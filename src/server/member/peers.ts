@@ -2,7 +2,7 @@
  * Everything that a member asks of the others. The implementation uses the network (peer/network-peers.ts) or simulated members. A member
  * reaches the others in no other way.
  */
-import type { Caller } from '../../base/caller.ts';
+import type { Caller } from '../../base/async/caller.ts';
 import type { Result } from '../../base/result.ts';
 import type { RpcError } from '../../etcd/grpc/status.ts';
 import type { LeaseTimeToLiveRequest } from '../../etcd/proto/etcdserverpb-lease.ts';

@@ -7,7 +7,7 @@
  * see, because a compaction may or may not have deleted them yet, unless no key exists at that revision; (3) tombstones of the compact
  * revision itself, which versions before 3.5.16 delete.
  */
-import { crc32c } from '../../base/crc32c.ts';
+import { crc32c } from '../../base/algorithms/crc32c.ts';
 import type { IndexCursor, KeyIndex } from './key-index.ts';
 import type { RecordLog } from './record-log.ts';
 import { tombstoneKeyBytes, writeBucketKey } from './revision.ts';

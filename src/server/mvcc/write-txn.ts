@@ -1,7 +1,7 @@
 /** A write transaction. All its changes get the revision after the current one, and become visible to others when it ends. */
 import { invariant } from '../../base/assert.ts';
+import type { Work } from '../../base/async/work.ts';
 import type { Result } from '../../base/result.ts';
-import type { Work } from '../../base/work.ts';
 import { sizeKeyValueFields, writeKeyValueFields } from '../../etcd/proto/mvccpb.ts';
 import type { KeyIndex } from './key-index.ts';
 import type { RecordLog } from './record-log.ts';

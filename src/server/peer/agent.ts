@@ -11,8 +11,8 @@ import type { Duplex } from 'node:stream';
 import type { SecureContext, TLSSocket } from 'node:tls';
 import { guardDialled, judgedContext } from '../../base/certificates/handshake.ts';
 import type { Trust } from '../../base/certificates/verdict.ts';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { systemAuthorities } from '../../base/files/authorities.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 
 /** The time limit from dialling the proxy to its answer that the peer is connected. */
 const proxyTimeoutMs = 5_000;

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import http, { type IncomingMessage, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { boundRequests } from '../../base/bound-requests.ts';
+import { boundRequests } from '../../base/http/bound-requests.ts';
 import { nodeClock } from '../../base/node-ports.ts';
 import type { Clock } from '../../base/ports.ts';
 import { requestSilenceMs } from './limits.ts';

@@ -1,6 +1,7 @@
 /** Regularly asks a peer whether it is alive and what time it has, so that operators learn of silent peers and clock drift. */
-import { Duration } from '../../base/duration.ts';
+
 import type { Timer } from '../../base/ports.ts';
+import { Duration } from '../../base/text/duration.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { PeerContext } from './context.ts';
 import { errorText } from './dial-error.ts';

@@ -1,8 +1,8 @@
 /** Sends the leader's database to a follower that is too far behind: one POST with the MsgSnap and the file. */
 
 import { Readable } from 'node:stream';
-import { humanBytes } from '../../base/human-bytes.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { humanBytes } from '../../base/text/human-bytes.ts';
 import { encodeMessage } from '../../etcd/proto/raftpb-message.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { OutgoingSnapshot } from '../member/peers.ts';

@@ -1,6 +1,6 @@
 /** The receiving end of a stream. It dials the peer until that answers, decodes what it sends, and dials again when the stream ends. */
 
-import type { Http1Head } from '../../base/http1-parser.ts';
+import type { Http1Head } from '../../base/http/http1-parser.ts';
 import type { Timer } from '../../base/ports.ts';
 import type { Message } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';

@@ -1,6 +1,6 @@
 /** The request for a stream, on a connection of its own. Its answer goes from the socket to the parser, past Node's streams. */
 import type { Socket } from 'node:net';
-import { type Http1Head, type Http1Listener, Http1Parser } from '../../base/http1-parser.ts';
+import { type Http1Head, type Http1Listener, Http1Parser } from '../../base/http/http1-parser.ts';
 import type { Timer } from '../../base/ports.ts';
 import type { PeerContext } from './context.ts';
 import { answerTimeoutMs, dialTimeoutMs, keepAliveMs } from './limits.ts';

@@ -1,7 +1,7 @@
 /** The pages below /debug/pprof/: V8's profiles of the main thread, in the format that `go tool pprof` reads. */
 import { Session } from 'node:inspector/promises';
 import { gzipSync } from 'node:zlib';
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { errorAnswer, type HttpAnswer, textAnswer } from '../gateway/answer.ts';
 import { type Exchange, respond } from '../gateway/exchange.ts';

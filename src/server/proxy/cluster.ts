@@ -1,7 +1,7 @@
 /** The proxy's client of the cluster: its settings, and how it follows the members. */
 import { X509Certificate } from 'node:crypto';
+import { pause } from '../../base/async/pause.ts';
 import { readBytes } from '../../base/files/text-file.ts';
-import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { errorText } from '../../etcd/client/call-failure.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';

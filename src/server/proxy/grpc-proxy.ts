@@ -1,8 +1,9 @@
 /** `etcd grpc-proxy`: a member's gRPC server in front, the v3 client behind, and between them the cache, the namespace and shared streams. */
-import { bytesOfText } from '../../base/byte-text.ts';
+
 import { goQuote } from '../../base/go/quote.ts';
 import { timerMsMax } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { bytesOfText } from '../../base/text/byte-text.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { ClaimedPort } from '../claimed-port.ts';
 import { type EtcdUrl, isSecure, parseUrl } from '../config/urls.ts';

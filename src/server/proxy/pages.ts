@@ -1,6 +1,6 @@
 /** The HTTP pages of a gRPC proxy: health, its own metrics, and those of a member. */
 
-import { withDeadline } from '../../base/deadline.ts';
+import { withDeadline } from '../../base/async/deadline.ts';
 import { ok } from '../../base/result.ts';
 import { errorText, isAboutRights } from '../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';

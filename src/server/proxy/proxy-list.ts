@@ -3,7 +3,7 @@
  * --resolver-prefix, proxies register in the cluster, in etcd's format, and each lists all of them.
  */
 import { hostname } from 'node:os';
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
 import { errorText } from '../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { prefixEnd } from '../../etcd/client/key-range.ts';

@@ -7,9 +7,9 @@
  * - What happens behind the proxy's back, such as other writes and lost rights, shows after `ageMsMax` at the latest.
  */
 
-import { latin1Of } from '../../base/byte-text.ts';
 import type { Clock } from '../../base/ports.ts';
 import { ok } from '../../base/result.ts';
+import { latin1Of } from '../../base/text/byte-text.ts';
 import type { KeyRange } from '../../etcd/client/key-range.ts';
 import {
   deleteRangeRequest,

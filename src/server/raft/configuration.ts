@@ -1,6 +1,7 @@
 /** The members of a cluster as Raft counts them, and their quorums. Members change one at a time (thesis §4.1). */
+
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import { unreachable } from '../../base/assert.ts';
-import { quorumOf } from '../../base/quorum.ts';
 import { type ConfChange, type ConfState, confChangeType, emptyConfState } from '../../etcd/proto/raftpb.ts';
 
 export class Configuration {

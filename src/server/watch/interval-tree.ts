@@ -2,7 +2,7 @@
  * Finds the intervals that contain a point: a binary search tree ordered by their starts, in which every node knows the latest end below it.
  * Random priorities keep the tree balanced (a treap), whatever the order in which intervals come and go.
  */
-import { seededRandom } from '../../base/prng.ts';
+import { seededRandom } from '../../base/algorithms/prng.ts';
 
 /** A half-open interval of keys. The texts have one character per byte, so that they are in the order of the keys. */
 export interface Interval {

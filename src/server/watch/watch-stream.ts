@@ -3,8 +3,8 @@
  * watch.go). The order of the responses is etcd's: a watcher is created before its first event, and nothing follows its end.
  */
 
-import { latin1Of } from '../../base/byte-text.ts';
 import type { Timer } from '../../base/ports.ts';
+import { latin1Of } from '../../base/text/byte-text.ts';
 import { type WatchCreateRequest, type WatchResponse, watchResponse } from '../../etcd/proto/etcdserverpb-watch.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import { fragmentsOf } from './fragments.ts';

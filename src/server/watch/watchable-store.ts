@@ -9,8 +9,9 @@
  * keeps the events of each group in the store until they are sent. Streams accept these events even if they are full, up to a limit, so
  * that no view waits for a client.
  */
+
+import type { Work } from '../../base/async/work.ts';
 import type { Clock } from '../../base/ports.ts';
-import type { Work } from '../../base/work.ts';
 import type { KvStore } from '../mvcc/store.ts';
 import type { StoreView } from '../mvcc/store-view.ts';
 import type { Cohort, CohortStream } from './watcher.ts';

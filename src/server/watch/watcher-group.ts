@@ -5,7 +5,7 @@
  * Hot path: there is one `take` for each change of a key. Benchmark: bench/watch.ts.
  */
 
-import { latin1Of } from '../../base/byte-text.ts';
+import { latin1Of } from '../../base/text/byte-text.ts';
 import { keyOf } from '../../etcd/proto/mvccpb.ts';
 import type { RecordCursor } from '../mvcc/recent-records.ts';
 import type { KvStore } from '../mvcc/store.ts';

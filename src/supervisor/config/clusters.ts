@@ -1,9 +1,9 @@
 /** The clusters that `clusterctl.yaml` declares, and what a declaration means for a single process. Pure. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { expand } from '../../base/expand.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { shownUrl } from '../../base/shown-url.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { expand } from '../../base/shell/expand.ts';
+import { shownUrl } from '../../base/text/shown-url.ts';
 import type { Check, Timing } from '../ready/check.ts';
 import { defaultHost } from '../ready/setting.ts';
 

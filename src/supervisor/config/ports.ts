@@ -1,6 +1,6 @@
 /** Works out the ports that `clusterctl.yaml` gives an instance. Pure. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { Spec } from '../plan.ts';
 import { portMax } from '../plan.ts';
 import { defaultHost } from '../ready/setting.ts';

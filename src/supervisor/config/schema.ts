@@ -1,7 +1,7 @@
 /** The schema of `clusterctl.yaml`. This module is loaded only if there is such a file, because zod takes time to load. */
 
 import * as z from 'zod';
-import { listed } from '../../base/english.ts';
+import { listed } from '../../base/text/english.ts';
 import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
 import { envRulesNames } from '../env-file/rules.ts';
 import { commandKeys, commandSchema, refineCheck, timingKeys, urlSchema } from '../ready/check-schema.ts';

@@ -1,6 +1,6 @@
 /** The schemas for the rows of setting-table.ts. Each converts a value of the file to its internal form. */
 import * as z from 'zod';
-import { referencedVariables } from '../../base/expand.ts';
+import { referencedVariables } from '../../base/shell/expand.ts';
 import { isOurs, type Templates, templateOf } from '../env-file/template.ts';
 import { instancesMax } from '../formation.ts';
 import type { Signal } from '../process/machine.ts';

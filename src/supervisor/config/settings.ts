@@ -1,7 +1,7 @@
 /** The settings of `clusterctl.yaml`, and what the settings mean for a single process. Pure. */
 
-import { expand, referencedVariables } from '../../base/expand.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { expand, referencedVariables } from '../../base/shell/expand.ts';
 import type { Recovery } from '../../etcd/recovery.ts';
 import type { EnvRules } from '../env-file/rules.ts';
 import type { Spec } from '../plan.ts';

@@ -1,6 +1,6 @@
 /** Schemas of the values that several settings share. */
 import * as z from 'zod';
-import { parseDuration } from '../../base/duration.ts';
+import { parseDuration } from '../../base/text/duration.ts';
 
 export const durationMaxMs = 24 * 60 * 60 * 1000;
 

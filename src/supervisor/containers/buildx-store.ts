@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseObject } from '../../base/json-check.ts';
+import { parseObject } from '../../base/json/json-check.ts';
 import { namesIn, readIfThere } from '../small-files.ts';
 import type { Announcement } from './shim-script.ts';
 

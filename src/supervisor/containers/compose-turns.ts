@@ -3,8 +3,9 @@
  * networks and containers, and creates those that are missing. If two look at once, one fails because the name of a
  * dependency is in use, and before Docker 25 they leave two networks of one name, after which no container starts.
  */
-import { isObject, parseObject } from '../../base/json-check.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
+
+import { SerialQueue } from '../../base/async/serial-queue.ts';
+import { isObject, parseObject } from '../../base/json/json-check.ts';
 import { projectLabel } from './container.ts';
 import type { Exchange } from './engine-socket.ts';
 import { probeProject } from './shim-script.ts';

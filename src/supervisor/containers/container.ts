@@ -1,5 +1,5 @@
 /** A container as the Docker Engine API describes it. Pure. */
-import { isObject, type JsonObject } from '../../base/json-check.ts';
+import { isObject, type JsonObject } from '../../base/json/json-check.ts';
 import { isWithin } from '../../base/paths.ts';
 import type { Address, ContainerTraits } from '../participant.ts';
 

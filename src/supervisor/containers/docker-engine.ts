@@ -1,8 +1,8 @@
 /** A client of the Docker Engine API on a unix socket. The client's methods never reject. */
 import { existsSync } from 'node:fs';
 import { createConnection } from 'node:net';
-import { type HttpAnswer, httpRequest } from '../../base/http-request.ts';
-import { type JsonObject, parseObject } from '../../base/json-check.ts';
+import { type HttpAnswer, httpRequest } from '../../base/http/http-request.ts';
+import { type JsonObject, parseObject } from '../../base/json/json-check.ts';
 import { timerMsMax } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';

@@ -3,13 +3,13 @@
  * container that `Ownership` has not assigned to the instance.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pause } from '../../base/async/pause.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { SerialQueue } from '../../base/async/serial-queue.ts';
+import { within } from '../../base/async/within.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
-import { type Shell, standBy } from '../../base/shell.ts';
-import { shellWord } from '../../base/shell-word.ts';
-import { within } from '../../base/within.ts';
+import { type Shell, standBy } from '../../base/shell/shell.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import type { ComposeServices } from './compose-call.ts';
 import { type Container, isAlive, type ListedContainer, stopTimeoutMsOf } from './container.ts';
 import type { DockerEngine } from './docker-engine.ts';

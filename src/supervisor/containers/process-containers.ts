@@ -1,7 +1,7 @@
 /** Observes the container clients of one supervised process across the process's restarts. */
 import { delimiter } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { system } from '../../base/system/system.ts';
 import { hasDaemon, type ProcessSpec } from '../process/spec.ts';
 import { clientActivity, usesContainers } from '../ready/container-command.ts';

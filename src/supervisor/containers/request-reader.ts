@@ -1,5 +1,5 @@
 /** Finds the heads of the HTTP/1.1 requests in what a client sends to a container engine. Pure. */
-import { Http1Error, type Http1Head, Http1Parser } from '../../base/http1-parser.ts';
+import { Http1Error, type Http1Head, Http1Parser } from '../../base/http/http1-parser.ts';
 
 export interface EngineRequest {
   readonly method: string;

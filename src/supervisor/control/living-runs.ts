@@ -5,8 +5,8 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { parseObject } from '../../base/json-check.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { parseObject } from '../../base/json/json-check.ts';
 import { system } from '../../base/system/system.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { knownClustersFolder } from '../etcd/known-clusters.ts';

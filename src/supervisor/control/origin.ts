@@ -3,7 +3,7 @@
  * outlives the run, as the run's log history does.
  */
 import { dirname } from 'node:path';
-import { type JsonObject, parseObject } from '../../base/json-check.ts';
+import { type JsonObject, parseObject } from '../../base/json/json-check.ts';
 import { keepFile, readIfThere, removeIfThere } from '../small-files.ts';
 import { filesIn, publishControlFolder, type Source, searchedFolders, socketPath } from './path.ts';
 

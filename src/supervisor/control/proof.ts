@@ -5,7 +5,7 @@
  * any.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
-import { parseObject } from '../../base/json-check.ts';
+import { parseObject } from '../../base/json/json-check.ts';
 
 export type End = 'client' | 'supervisor';
 

@@ -7,7 +7,6 @@
  * A reply is sent when the request has completed: after `stop`, the process and its descendants have exited.
  */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import {
   anyListOf,
   anyText,
@@ -17,9 +16,10 @@ import {
   numberFrom,
   orElse,
   parseObject,
-} from '../../base/json-check.ts';
-import type { Qualifier } from '../../base/qualifier.ts';
+} from '../../base/json/json-check.ts';
+import type { Qualifier } from '../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { DashboardConfig } from '../config/settings.ts';
 import type { EnvFileLists, EnvRules } from '../env-file/rules.ts';

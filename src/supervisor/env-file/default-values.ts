@@ -3,7 +3,7 @@
  * and a value that would lose a part is an error. docs/spec/env-files.md has the rules. Pure.
  */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
-import { listed } from '../../base/english.ts';
+import { listed } from '../../base/text/english.ts';
 import { nameShownMax } from './draft.ts';
 import type { Expanded, ValueRules } from './goreman.ts';
 import { type Interpolated, Interpolation, type Lookup, type UnsetReference } from './interpolation.ts';

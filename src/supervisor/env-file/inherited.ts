@@ -1,6 +1,7 @@
 /** Finds the values that an inherited variable has changed, although an env file defines that variable. Pure. */
-import { firstOf } from '../../base/english.ts';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { firstOf } from '../../base/text/english.ts';
 import { loginVariable } from './default-values.ts';
 import { theEnvironment, type Variable } from './merge.ts';
 import type { Assignment } from './model.ts';

@@ -1,5 +1,5 @@
 /** Merges the variables of several `.env` files with the environment. Pure. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { Assignment, EnvFile } from './model.ts';
 import type { EnvRules } from './rules.ts';
 import { protect, type Templates } from './template.ts';

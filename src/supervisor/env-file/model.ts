@@ -1,7 +1,8 @@
 /** What the parsers of env files take and return, whichever rules the parsers follow. Pure. */
-import { findUndecoded } from '../../base/decode-text.ts';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+
 import type { Problem } from '../../base/files/problem.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { findUndecoded } from '../../base/text/decode-text.ts';
 import { extended, isOurs, mentionedIn, protect, type Templates, textOf } from './template.ts';
 
 export interface Assignment {

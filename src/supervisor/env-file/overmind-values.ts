@@ -1,5 +1,5 @@
 /** The values of overmind's rules: `$NAME` and `${NAME}` in capitals are replaced, and all else is text. Pure. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { nameShownMax, valuesLengthMax } from './draft.ts';
 import type { Expanded, ValueRules } from './goreman.ts';
 import type { Assignment, Defect, IsDeferred, Surroundings } from './model.ts';

@@ -1,6 +1,7 @@
 /** Decides which problems of env files count, once it is known which values are used. Pure. */
-import { firstOf } from '../../base/english.ts';
+
 import type { Problem } from '../../base/files/problem.ts';
+import { firstOf } from '../../base/text/english.ts';
 import type { Variable } from './merge.ts';
 import type { EnvFile } from './model.ts';
 

@@ -3,8 +3,8 @@
  * literal dollar sign. Only env files put a `Choice` into a template. Pure.
  */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { expand, referencedVariables } from '../../base/expand.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { expand, referencedVariables } from '../../base/shell/expand.ts';
 
 /** Templates, keyed by the names of their variables. */
 export type Templates = Readonly<Record<string, string>>;

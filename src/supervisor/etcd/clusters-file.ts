@@ -13,7 +13,7 @@ import {
   oneOf,
   orElse,
   parseObject,
-} from '../../base/json-check.ts';
+} from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { makeFolder } from '../make-folder.ts';

@@ -4,9 +4,9 @@
  */
 
 import { isAbsolute, join } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { valueAt } from '../../base/json-value.ts';
-import { shownUrl } from '../../base/shown-url.ts';
+import { valueAt } from '../../base/json/json-value.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { shownUrl } from '../../base/text/shown-url.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { EtcdSettings } from '../config/setting-schemas.ts';
 import { programOf } from '../plan.ts';

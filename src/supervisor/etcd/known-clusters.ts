@@ -3,7 +3,7 @@
  * whether they run or not, so that any two can run together. Nothing else depends on the list.
  */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { userStateFolder } from '../user-state.ts';
 
 /** Returns the folder of the list by the XDG convention, or null if there is no home. */

@@ -1,7 +1,7 @@
 /** Makes plain `etcd` processes one cluster: chooses their names and addresses, and passes them to each process in variables. Pure. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { parseGoBool } from '../../base/go/number.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { portMax } from '../plan.ts';
 import { commandOption } from './endpoint.ts';
 

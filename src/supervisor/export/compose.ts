@@ -1,5 +1,5 @@
 /** Docker Compose: one service for each entry, and one for each member (the Compose Specification). Pure. */
-import { shellWord } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell/shell-word.ts';
 import type { ReadyCheck } from '../ready/check.ts';
 import { type ExportFile, graceSeconds, restartsWhen, signature, type Unit, wholeSeconds } from './application.ts';
 import { type Cluster, dnsLabel, hasSecrets, type Service, type Workload } from './containers.ts';

@@ -1,7 +1,7 @@
 /** Converts the instances of an application to container workloads: clusters of real etcd, and services. Pure. */
 
 import { err, ok, type Result } from '../../base/result.ts';
-import { shellWord, shellWords } from '../../base/shell-word.ts';
+import { shellWord, shellWords } from '../../base/shell/shell-word.ts';
 import { commandOption, runsEtcdMember } from '../etcd/endpoint.ts';
 import { programWord } from '../plan.ts';
 import { firstCommand } from '../procfile/first-command.ts';

@@ -1,5 +1,5 @@
 /** Kubernetes: a StatefulSet for each cluster, a Job for each task, and a Deployment for every other entry. Pure. */
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import type { ReadyCheck } from '../ready/check.ts';
 import { type ExportFile, graceSeconds, restartsWhen, wholeSeconds } from './application.ts';
 import { type Cluster, dnsLabel, hasSecrets, localPort, type Service, type Workload } from './containers.ts';

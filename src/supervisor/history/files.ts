@@ -6,8 +6,8 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { type Source, sourceText } from '../control/path.ts';
 import { namesIn } from '../small-files.ts';
 

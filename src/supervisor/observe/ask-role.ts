@@ -1,6 +1,6 @@
 /** Asks a member of a declared cluster once, with a command or over HTTP. */
 import { err, ok, type Result } from '../../base/result.ts';
-import type { ShellPlace } from '../../base/shell.ts';
+import type { ShellPlace } from '../../base/shell/shell.ts';
 import type { RoleQuery } from '../config/clusters.ts';
 import { attempt } from '../ready/attempt.ts';
 import { shellRunner } from '../ready/command.ts';

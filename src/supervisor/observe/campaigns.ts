@@ -1,6 +1,6 @@
 /** Tells how elections came about, from the messages between members: who asked for votes and why, and who voted how. Pure. */
 
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import { latencyText } from './format.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
 import { type NameOf, namesIn } from './process-names.ts';

@@ -3,8 +3,8 @@
  * leaders comes from `leadership.ts`, which also has to judge reports that arrive late. Pure.
  */
 
+import { type Electorate, electorate } from '../../base/algorithms/quorum.ts';
 import { panicExitCode } from '../../base/go/panic.ts';
-import { type Electorate, electorate } from '../../base/quorum.ts';
 import { alarmAdvice } from '../../etcd/alarms.ts';
 import { etcdCluster } from '../config/clusters.ts';
 import { omittedAmong, type Participant } from '../participant.ts';

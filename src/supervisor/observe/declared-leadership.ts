@@ -6,7 +6,7 @@
  * - Of several such members, the one with the highest term leads. Without terms, the one that has led so far stays, because a server that
  *   restarts may take itself for the leader for a while. It gives way only to a claim that began after a fault had hit it.
  */
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import { type Claimant, Claims, type RoleSample } from './claims.ts';
 import { deposedBy, isCut } from './links.ts';
 import type { ClusterFacts, FaultFacts, RunEvent } from './model.ts';

@@ -2,7 +2,7 @@
  * Watches one member of a cluster that `clusterctl.yaml` declares: asks the member for its role again and again, or
  * reads the role from its log.
  */
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
 import { type Membership, processVariable, type RoleQuery, reportsCommit } from '../config/clusters.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import { unknownMember } from './member-facts.ts';

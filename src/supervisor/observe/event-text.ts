@@ -1,6 +1,6 @@
 /** Describes the events of a run in words. Pure. */
 import { unreachable } from '../../base/assert.ts';
-import { listed } from '../../base/english.ts';
+import { listed } from '../../base/text/english.ts';
 import type { FaultFacts, RunEvent } from './model.ts';
 
 /** Returns what stands before the length of a gap. */

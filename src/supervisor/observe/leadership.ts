@@ -8,7 +8,7 @@
  * - A member's own term never falls while its process lives. When all members of a cluster come back with lower terms, their data is new,
  *   and so is the history of the cluster.
  */
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import type { Role, RunEvent } from './model.ts';
 
 /** What a member says about itself at one moment. */

@@ -5,7 +5,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { within } from '../../base/within.ts';
+import { within } from '../../base/async/within.ts';
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { Membership } from '../config/clusters.ts';
 import { containerAddresses } from '../containers/container-addresses.ts';

@@ -1,7 +1,7 @@
 /** Finds the addresses at which the processes of a run listen. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { SerialQueue } from '../../base/serial-queue.ts';
+import { SerialQueue } from '../../base/async/serial-queue.ts';
 import type { EnvironmentTable, Listener } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import type { Address } from '../participant.ts';

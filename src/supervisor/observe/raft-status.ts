@@ -1,5 +1,5 @@
 /** Reads the role and the term of a real etcd from its page /debug/vars. Unlike Status, that has the current term. Pure. */
-import { parseJson } from '../../base/json-value.ts';
+import { parseJson } from '../../base/json/json-value.ts';
 import type { MemberFacts, Role } from './model.ts';
 
 export const raftStatusPath = '/debug/vars';

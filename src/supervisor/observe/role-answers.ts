@@ -1,8 +1,8 @@
 /** Reads the role of a member of a declared cluster from its response or log. */
 
-import { parseJson, valueAt } from '../../base/json-value.ts';
+import { parseJson, valueAt } from '../../base/json/json-value.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { quoted } from '../../base/shortened.ts';
+import { quoted } from '../../base/text/shortened.ts';
 import { captures, type RolePatterns, type RoleQuery } from '../config/clusters.ts';
 import { visibleText } from '../output/line-format.ts';
 import { LinePattern } from '../output/line-pattern.ts';

@@ -1,5 +1,5 @@
 /** Parses the log lines of etcd, which are JSON objects as zap writes them. Pure. */
-import { parseObject } from '../../base/json-check.ts';
+import { parseObject } from '../../base/json/json-check.ts';
 
 export type ZapLevel = 'debug' | 'info' | 'warn' | 'error' | 'dpanic' | 'panic' | 'fatal';
 

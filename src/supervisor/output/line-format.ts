@@ -2,7 +2,7 @@
  * Prefixes every line of a block. Text is `latin1` here, which maps bytes to characters one to one, so that invalid
  * UTF-8 passes unchanged. Pure except for Buffer.
  */
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 
 /** The colours in goreman's order, by the position in the Procfile: green, cyan, magenta, yellow, blue, red. */
 const palette = [32, 36, 35, 33, 34, 31];

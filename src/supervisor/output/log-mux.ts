@@ -3,7 +3,7 @@
  * of a stream keep their order.
  */
 import type { Readable } from 'node:stream';
-import { timeOfDay } from '../../base/time-of-day.ts';
+import { timeOfDay } from '../../base/text/time-of-day.ts';
 import type { HistoryWriter } from '../history/history.ts';
 import { lastLines } from './last-lines.ts';
 import {

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
-import { parseObject } from '../../base/json-check.ts';
-import { abridged } from '../../base/shortened.ts';
+import { parseObject } from '../../base/json/json-check.ts';
+import { abridged } from '../../base/text/shortened.ts';
 
 /** A longer line is cut. */
 const lineLengthMax = 300;

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { anyListOf, anyText, atLeast, integerFrom, parseObject } from '../../base/json-check.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { anyListOf, anyText, atLeast, integerFrom, parseObject } from '../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Release } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';

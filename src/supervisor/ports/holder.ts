@@ -1,7 +1,8 @@
 /** Says who listens on a TCP port, so that "address already in use" can name the process. */
-import { plainText } from '../../base/plain-text.ts';
-import { abridged } from '../../base/shortened.ts';
+
 import { system } from '../../base/system/system.ts';
+import { plainText } from '../../base/text/plain-text.ts';
+import { abridged } from '../../base/text/shortened.ts';
 
 const commandShownMax = 60;
 /** The program of macOS that listens on 5000 and 7000. Its name tells nobody what to do. */

@@ -3,10 +3,10 @@
  * a warning, and MySQL blocks the client's host after `max_connect_errors` of them.
  */
 import { statSync } from 'node:fs';
+import { within } from '../../base/async/within.ts';
 import type { Listener } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { tryOr } from '../../base/try-or.ts';
-import { within } from '../../base/within.ts';
 import type { Address } from '../participant.ts';
 import { programName } from '../process/servers.ts';
 import { localAddressesOf, probe } from '../services/network.ts';

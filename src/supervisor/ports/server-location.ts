@@ -1,7 +1,7 @@
 /** Finds out whether the server that an entry stands for is among its processes or in its containers. */
 import { setTimeout } from 'node:timers/promises';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import { errnoCode } from '../../base/go/errno.ts';
-import { pollUntil } from '../../base/poll-until.ts';
 import type { EnvironmentTable, ListenerTable } from '../../base/system/api.ts';
 import { answers } from '../../base/system/bind.ts';
 import { isHidden } from '../../base/system/proc.ts';

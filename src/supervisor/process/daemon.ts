@@ -5,8 +5,8 @@
  */
 
 import { statSync } from 'node:fs';
-import { type Shell, type ShellPlace, standBy } from '../../base/shell.ts';
-import { within } from '../../base/within.ts';
+import { within } from '../../base/async/within.ts';
+import { type Shell, type ShellPlace, standBy } from '../../base/shell/shell.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import { readIfThere } from '../small-files.ts';
 import { isAlive } from './alive.ts';

@@ -5,9 +5,9 @@
  */
 
 import { isatty } from 'node:tty';
-import { runShell, type Shell } from '../../base/shell.ts';
+import { within } from '../../base/async/within.ts';
+import { runShell, type Shell } from '../../base/shell/shell.ts';
 import { system } from '../../base/system/system.ts';
-import { within } from '../../base/within.ts';
 import { outputDescriptors, tagVariable } from './scan.ts';
 
 /**

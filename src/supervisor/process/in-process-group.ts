@@ -1,7 +1,7 @@
 /** Lets a program that is an object of this process take the place of a process group. Signals become calls of its methods. */
 import { Readable } from 'node:stream';
 import type { InProcessProgram, StartInProcess } from '../../base/in-process.ts';
-import { shellWords } from '../../base/shell-word.ts';
+import { shellWords } from '../../base/shell/shell-word.ts';
 import { programWord } from '../plan.ts';
 import { ProcessGroup } from './group.ts';
 import type { GroupLeader } from './leader.ts';

@@ -1,7 +1,8 @@
 /** The newest instance of a process: starts its group, signals the group, and finds the processes that survive the group. */
-import { listed } from '../../base/english.ts';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { plainText } from '../../base/plain-text.ts';
+
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { listed } from '../../base/text/english.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import type { RequestScreen } from '../containers/owned-containers.ts';
 import type { ProcessContainers } from '../containers/process-containers.ts';
 import type { LogChannel } from '../output/log-mux.ts';

@@ -1,5 +1,5 @@
 /** Observes whether the programs of a process that has just started have inherited certain variables. */
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
 import type { EnvironmentTable, RunningProgram } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { treeMembers } from './inspect.ts';

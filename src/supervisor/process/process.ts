@@ -2,7 +2,7 @@
 
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { unreachable } from '../../base/assert.ts';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { system } from '../../base/system/system.ts';
 import { tryOr } from '../../base/try-or.ts';
 import type { ClientShims } from '../containers/client-shims.ts';

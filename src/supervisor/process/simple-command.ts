@@ -2,10 +2,10 @@
  * Finds the program of a simple command behind its shell. The shell stays, as under goreman: with `exec`, the program would lead a
  * session, and the kernel would refuse its `setpgrp()` and `setsid()`.
  */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { expand } from '../../base/expand.ts';
-import { parseShell } from '../../base/shell-syntax.ts';
-import { shellWords as splitWords } from '../../base/shell-word.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { expand } from '../../base/shell/expand.ts';
+import { parseShell } from '../../base/shell/shell-syntax.ts';
+import { shellWords as splitWords } from '../../base/shell/shell-word.ts';
 import { system } from '../../base/system/system.ts';
 import { shellWords } from './direct-command.ts';
 

@@ -1,7 +1,7 @@
 /** Describes one process: what it runs, when it is ready, and how it is restarted and stopped. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { StartInProcess } from '../../base/in-process.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Membership } from '../config/clusters.ts';
 import type { CopiedSettings } from '../config/setting-table.ts';

@@ -1,6 +1,6 @@
 /** Delivers the stop signal to the processes of a command, in the order that stop-plan.ts decides. */
 import { constants } from 'node:os';
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
 import type { EnvironmentTable, ProcessStatus } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { isAlive, trySignal } from './alive.ts';

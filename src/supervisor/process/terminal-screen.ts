@@ -3,7 +3,7 @@
  * a `tty` process loads it.
  */
 import xterm, { type IBufferCell, type IBufferLine, type IUnicodeVersionProvider } from '@xterm/headless';
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import type { ScreenListener, ScreenSnapshot, TerminalSize } from './leader.ts';
 
 /** Rows kept above the screen, which come back when it grows. The log history has the rest. */

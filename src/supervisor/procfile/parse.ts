@@ -1,6 +1,7 @@
 /** Turns the text of a Procfile into entries, collecting every problem instead of stopping at the first. */
-import { findUndecoded } from '../../base/decode-text.ts';
+
 import { type Problem, severityOf } from '../../base/files/problem.ts';
+import { findUndecoded } from '../../base/text/decode-text.ts';
 import { characters, type Line, lexProcfile, type Piece } from './lex.ts';
 
 const rewrite = 'write a line `name: command` for each process into a Procfile';

@@ -2,13 +2,13 @@
 
 import { once } from 'node:events';
 import { createConnection, type Socket } from 'node:net';
-import { withDeadline } from '../../base/deadline.ts';
-import type { Scope } from '../../base/expand.ts';
-import { connectUnverified, httpRequest } from '../../base/http-request.ts';
-import { Redactor } from '../../base/redactor.ts';
+import { withDeadline } from '../../base/async/deadline.ts';
+import { connectUnverified, httpRequest } from '../../base/http/http-request.ts';
+import { Redactor } from '../../base/notices/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { abridged } from '../../base/shortened.ts';
+import type { Scope } from '../../base/shell/expand.ts';
 import { isSelfConnected, onLoopback } from '../../base/system/loopback.ts';
+import { abridged } from '../../base/text/shortened.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { alarmAdvice, alarmsIn } from '../../etcd/alarms.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';

@@ -1,7 +1,7 @@
 /** The check that ready checks, probes, `expect` and clusters share, and the result of one attempt. Pure. */
 
-import type { RequestContent } from '../../base/http-request.ts';
-import { shownUrl } from '../../base/shown-url.ts';
+import type { RequestContent } from '../../base/http/http-request.ts';
+import { shownUrl } from '../../base/text/shown-url.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 
 /** As it is written in a file, `Port` is a string, and the port and the URL may contain variables. */

@@ -1,7 +1,7 @@
 /** Finds the local addresses at which a ready check expects its own process to listen. Pure. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { expand } from '../../base/expand.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { expand } from '../../base/shell/expand.ts';
 import type { Address } from '../participant.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import { isEventCheck } from './check.ts';

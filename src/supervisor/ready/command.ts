@@ -1,10 +1,10 @@
 /** Runs the command of a check. */
 import type { Readable } from 'node:stream';
-import { withDeadline } from '../../base/deadline.ts';
+import { withDeadline } from '../../base/async/deadline.ts';
 import { ok } from '../../base/result.ts';
-import { runShell, type ShellPlace } from '../../base/shell.ts';
-import { quoted } from '../../base/shortened.ts';
+import { runShell, type ShellPlace } from '../../base/shell/shell.ts';
 import { system } from '../../base/system/system.ts';
+import { quoted } from '../../base/text/shortened.ts';
 import type { Exit } from '../process/machine.ts';
 
 export interface CommandResult {

@@ -1,6 +1,6 @@
 /** Tracks the readiness of a process. Runs its ready check on each instance, and logs changes. */
 
-import type { ShellPlace } from '../../base/shell.ts';
+import type { ShellPlace } from '../../base/shell/shell.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import type { LogEvent } from '../output/ndjson-format.ts';
 import type { ReadyCheck } from './check.ts';

@@ -1,7 +1,7 @@
 /** Expands the variables in the request of an HTTP check. Pure. */
-import { bodyEncoding, type Encode } from '../../base/body-encoding.ts';
-import { expand, referencedVariables, type Scope } from '../../base/expand.ts';
-import type { RequestContent } from '../../base/http-request.ts';
+import { bodyEncoding, type Encode } from '../../base/http/body-encoding.ts';
+import type { RequestContent } from '../../base/http/http-request.ts';
+import { expand, referencedVariables, type Scope } from '../../base/shell/expand.ts';
 import type { HttpCheck } from './check.ts';
 
 /** A shorter value, such as a port, would match unrelated text. */

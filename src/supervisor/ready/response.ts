@@ -1,7 +1,7 @@
 /** Compares an HTTP response with what a check expects. Pure. */
-import { parseJson, valueAt } from '../../base/json-value.ts';
-import { abridged, quoted } from '../../base/shortened.ts';
-import { shownUrl } from '../../base/shown-url.ts';
+import { parseJson, valueAt } from '../../base/json/json-value.ts';
+import { abridged, quoted } from '../../base/text/shortened.ts';
+import { shownUrl } from '../../base/text/shown-url.ts';
 import type { AttemptResult, HttpCheck } from './check.ts';
 
 /** A failure keeps this much of a body. */

@@ -1,6 +1,6 @@
 /** The schema of the setting `ready`. */
 import * as z from 'zod';
-import { expand } from '../../base/expand.ts';
+import { expand } from '../../base/shell/expand.ts';
 import { isPattern } from '../config/clusters.ts';
 import { checkKeys, refineCheck, timingKeys, toChecks, toTiming, urlError } from './check-schema.ts';
 import type { ReadySetting } from './setting.ts';

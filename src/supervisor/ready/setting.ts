@@ -1,8 +1,9 @@
 /** The setting `ready`, and the check that it means for one instance. Pure. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { expand, referencedVariables } from '../../base/expand.ts';
+
 import { err, ok, type Result } from '../../base/result.ts';
-import { shownUrl } from '../../base/shown-url.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { expand, referencedVariables } from '../../base/shell/expand.ts';
+import { shownUrl } from '../../base/text/shown-url.ts';
 import {
   type Check,
   defaultExecTiming,

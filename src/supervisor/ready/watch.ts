@@ -1,6 +1,6 @@
 /** Watches a started process by its check: first until it is ready, then whether it stays so. */
 
-import type { ShellPlace } from '../../base/shell.ts';
+import type { ShellPlace } from '../../base/shell/shell.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { holderText } from '../ports/holder.ts';

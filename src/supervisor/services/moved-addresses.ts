@@ -1,6 +1,6 @@
 /** Replaces the addresses of development's servers in variables and commands with those that a test has in their place. Pure. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { assignmentsIn, withAssignments } from '../../base/shown-url.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { assignmentsIn, withAssignments } from '../../base/text/shown-url.ts';
 import { isOurs } from '../env-file/template.ts';
 import type { Address } from '../participant.ts';
 import { portMax } from '../plan.ts';

@@ -1,6 +1,7 @@
 /** A service is a server that the processes use, but that runs outside the run. Pure. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { ServiceFacts } from '../observe/model.ts';
 import type { Address, Participant } from '../participant.ts';
 import { type ConnectionString, isLocalhost, isSameAddress, parseConnectionString } from './connection-string.ts';

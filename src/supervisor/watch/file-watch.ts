@@ -2,7 +2,7 @@
 
 import { relative } from 'node:path';
 import { errnoCode } from '../../base/go/errno.ts';
-import { plainText } from '../../base/plain-text.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { Bursts, Loops } from './bursts.ts';
 import { FileTree, fallbackPollMs, type TreeOptions, unreportedPollMs } from './file-tree.ts';

@@ -1,5 +1,5 @@
 /** Restarts the processes of a run when their files change. Processes with equal settings share a watcher, whose code is loaded only if a watcher is needed. */
-import { pause } from '../../base/pause.ts';
+import { pause } from '../../base/async/pause.ts';
 import type { Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { SupervisedProcess } from '../process/process.ts';

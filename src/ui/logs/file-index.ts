@@ -3,7 +3,7 @@
  * read on from there. It follows the file as it grows, and keeps eight numbers for a page of lines, however long they are.
  */
 import { closeSync, fstatSync, readSync } from 'node:fs';
-import { bisect } from '../../base/bisect.ts';
+import { bisect } from '../../base/algorithms/bisect.ts';
 import type { HistoryStream } from '../../supervisor/history/format.ts';
 import { type PageCache, PageTable, pageLines } from './page-table.ts';
 import { startPosition, type VisitLine, type WalkPosition, walkLines } from './record-walker.ts';

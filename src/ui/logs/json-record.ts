@@ -1,5 +1,5 @@
 /** Takes a JSON log record apart, whichever logger has written it: level, message, fields and stack traces. Pure. */
-import { isObject, type JsonObject, parseObject } from '../../base/json-check.ts';
+import { isObject, type JsonObject, parseObject } from '../../base/json/json-check.ts';
 import { type Level, levelNamed } from './level.ts';
 
 export interface JsonRecord {

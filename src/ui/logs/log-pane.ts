@@ -1,5 +1,5 @@
 /** The dashboard's log pane. It turns keys, mouse events and typed text into calls of the view and its feed. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { LogBinding } from '../input/bindings.ts';
 import type { KeyEvent, MouseEvent } from '../input/event.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';

@@ -3,8 +3,8 @@
  * terminal.
  */
 
-import { displayWidth } from '../../base/display-width.ts';
-import { timeOfDay } from '../../base/time-of-day.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
+import { timeOfDay } from '../../base/text/time-of-day.ts';
 import { containedText, linePrefix } from '../../supervisor/output/line-format.ts';
 import type { Theme } from '../theme.ts';
 import { LineLayout, type Row } from './line-layout.ts';

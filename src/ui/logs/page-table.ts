@@ -1,6 +1,6 @@
 /** Where the 1024 lines of one page of a history file are, and when they arrived. The arrays for this are used again. Pure. */
 
-import { bisect } from '../../base/bisect.ts';
+import { bisect } from '../../base/algorithms/bisect.ts';
 import type { HistoryStream } from '../../supervisor/history/format.ts';
 
 /** The number of lines in a page. Reading that many to find one of them is still cheap (200 KB of zap lines, 0.1 ms). */

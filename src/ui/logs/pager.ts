@@ -2,12 +2,12 @@
 
 import { addAbortListener } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { pollUntil } from '../../base/poll-until.ts';
+import { pollUntil } from '../../base/async/poll-until.ts';
+import { within } from '../../base/async/within.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import { system } from '../../base/system/system.ts';
 import { reasonOf } from '../../base/thrown.ts';
-import { within } from '../../base/within.ts';
 import { isAlive, trySignal } from '../../supervisor/process/alive.ts';
 
 /** How long to wait for an interrupt that somebody may have sent to the pager alone. */

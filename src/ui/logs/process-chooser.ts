@@ -1,6 +1,6 @@
 /** A row in which the user switches processes on and off. Pure. */
 import { unreachable } from '../../base/assert.ts';
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import { switchBindings } from '../input/bindings.ts';
 import type { KeyEvent } from '../input/event.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';

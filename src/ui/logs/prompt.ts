@@ -1,6 +1,6 @@
 /** A line of text that the user types at the bottom of the pane. Pure. */
 import { unreachable } from '../../base/assert.ts';
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import type { KeyEvent } from '../input/event.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';
 import { withoutLastWord } from '../input/last-word.ts';

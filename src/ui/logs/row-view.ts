@@ -1,7 +1,7 @@
 /** Lays out one log line as rows of the pane, with time, name, level and message, cut or wrapped. Pure. */
 
-import { characterAt, displayWidth } from '../../base/display-width.ts';
-import { exactTimeOfDay, timeOfDay } from '../../base/time-of-day.ts';
+import { characterAt, displayWidth } from '../../base/text/display-width.ts';
+import { exactTimeOfDay, timeOfDay } from '../../base/text/time-of-day.ts';
 import { processStyle, type StyleName, type Theme } from '../theme.ts';
 import { padTo, shortName } from '../view-model/line.ts';
 import type { StoredLine } from './file-index.ts';

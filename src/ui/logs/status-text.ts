@@ -1,5 +1,5 @@
 /** Writes what the border of the pane says about it. Pure. */
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import type { Theme } from '../theme.ts';
 import { clip, printable, type Span } from '../view-model/line.ts';
 import type { LogView } from './log-view.ts';

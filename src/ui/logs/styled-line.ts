@@ -2,7 +2,7 @@
  * A text with styles that can be cut into rows of the screen by columns. Wide characters are never cut in half, and marks stay with their
  * character. Pure.
  */
-import { characterAt, displayWidth, fitting } from '../../base/display-width.ts';
+import { characterAt, displayWidth, fitting } from '../../base/text/display-width.ts';
 import type { StyleName, Theme } from '../theme.ts';
 import type { LogSpan } from './line-text.ts';
 

@@ -1,5 +1,5 @@
 /** Takes lines out of the pane: to the clipboard, into a pager, or as the command that prints them. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 import type { PaneHost } from '../pane.ts';
 import { commandText } from '../source.ts';
 import type { LogView } from './log-view.ts';

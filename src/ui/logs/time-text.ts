@@ -1,5 +1,5 @@
 /** Parses a moment as a user types it. Pure: `nowMs` is the latest possible moment. */
-import { parseDuration } from '../../base/duration.ts';
+import { parseDuration } from '../../base/text/duration.ts';
 
 export const timeHint = '15:04, 15:04:05.123, -5m or 2026-11-22T15:04:05';
 

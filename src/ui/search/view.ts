@@ -1,7 +1,7 @@
 /** The screen of a search, as sections of lines that fill the terminal. Pure. */
 
-import { displayWidth, fitting } from '../../base/display-width.ts';
-import { counted } from '../../base/english.ts';
+import { displayWidth, fitting } from '../../base/text/display-width.ts';
+import { counted } from '../../base/text/english.ts';
 import { databaseCaption, databaseRows } from '../../chaos/search/database-table.ts';
 import { type Item, itemsOf, itemsText, itemTitle } from '../../chaos/search/items.ts';
 import { type SearchProgress, secondsText, timeLeftText } from '../../chaos/search/progress.ts';

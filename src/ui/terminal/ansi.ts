@@ -2,7 +2,7 @@
  * Measures and cuts rows of painted text (text with SGR sequences) by what is visible of them. slice-ansi would take 8 µs for a column, and
  * so a frame with the help open would take 60 ms instead of 4. Pure.
  */
-import { characterAt, displayWidth } from '../../base/display-width.ts';
+import { characterAt, displayWidth } from '../../base/text/display-width.ts';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: sequences begin with one.
 const sgr = /\x1b\[[\d;:]*m/g;

@@ -1,5 +1,5 @@
 /** What the tour reads off the members, which report all of it themselves. Pure. */
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import { clustersOf, committedIndexes, followedLeaders } from '../../supervisor/observe/cluster-progress.ts';
 import type { Member, Observation } from '../../supervisor/observe/model.ts';
 

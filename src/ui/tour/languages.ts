@@ -1,5 +1,5 @@
 /** The languages of the tour. Pure. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
 
 /** Each has a file in `texts`. The first is for everybody else. */
 export const languages = ['en', 'zh'] as const;

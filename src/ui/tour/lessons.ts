@@ -3,7 +3,7 @@
  * the question is. Their words are in `texts`. Pure.
  */
 
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import { campaignsIn } from '../../supervisor/observe/campaigns.ts';
 import { countText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';

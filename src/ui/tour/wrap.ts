@@ -1,5 +1,5 @@
 /** Breaks styled text into lines. Chinese has no blanks between words: its lines may end after almost any character. Pure. */
-import { characterAt, displayWidth } from '../../base/display-width.ts';
+import { characterAt, displayWidth } from '../../base/text/display-width.ts';
 import { clipLine, type Line, lineWidth, type Span } from '../view-model/line.ts';
 
 /** No line begins with one of these, */

@@ -1,6 +1,6 @@
 /** What surrounds the parts of the screen: the header, titles, the status line and the key bar. Pure. */
 
-import { counted } from '../../base/english.ts';
+import { counted } from '../../base/text/english.ts';
 import { clustersOf } from '../../supervisor/observe/cluster-progress.ts';
 import { elapsedText } from '../../supervisor/observe/format.ts';
 import { isEtcd, isMember, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';

@@ -1,6 +1,6 @@
 /** What dialogs show, and how big they are on the screen. Pure. */
 import { unreachable } from '../../base/assert.ts';
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { DialogBinding } from '../input/bindings.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';

@@ -1,6 +1,6 @@
 /** The events of the timeline in words, and which of the events a short screen shows. Pure. */
 
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import {
   ballotsText,
   campaignBehind,

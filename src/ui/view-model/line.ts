@@ -1,5 +1,5 @@
 /** Text as the view models produce it: pieces with the name of a style, in lines of known width. Pure. */
-import { displayWidth, fitting } from '../../base/display-width.ts';
+import { displayWidth, fitting } from '../../base/text/display-width.ts';
 import type { StyleName, Theme } from '../theme.ts';
 
 export interface Span {

@@ -1,6 +1,6 @@
 /** Shows the matrix of links between members, the calls through the relay, and the active faults. Pure. */
 
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import { elapsedText, latencyText } from '../../supervisor/observe/format.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import {

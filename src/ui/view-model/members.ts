@@ -1,6 +1,6 @@
 /** The table of processes and services: which columns fit, and what they contain. Pure. */
 
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import type { RefusalReason } from '../../etcd/admin-protocol.ts';
 import { withCurrentLag } from '../../supervisor/observe/current-lag.ts';
 import { ageText, bytesText, countText, latencyText, percentText, sparkline } from '../../supervisor/observe/format.ts';

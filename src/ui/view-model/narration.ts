@@ -1,5 +1,5 @@
 /** The panel with the sentence of a scenario that plays in the dashboard. Pure. */
-import { plainText } from '../../base/plain-text.ts';
+import { plainText } from '../../base/text/plain-text.ts';
 import type { Narration } from '../source.ts';
 import type { PanelView } from '../tour/panel.ts';
 import { wrapLine } from '../tour/wrap.ts';

@@ -1,5 +1,5 @@
 /** The screen of a process with a terminal, which is drawn in place of its log lines. Pure. */
-import { characterAt } from '../../base/display-width.ts';
+import { characterAt } from '../../base/text/display-width.ts';
 import type { Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
 import type { ScreenSnapshot } from '../../supervisor/process/leader.ts';
 import { lineSpans } from '../logs/line-text.ts';

@@ -1,5 +1,5 @@
 /** The members' Raft logs side by side: a row for each member, a column for each index, and the term in each cell. Pure. */
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import { clustersOf } from '../../supervisor/observe/cluster-progress.ts';
 import { isEtcd, type Member, type MemberFacts, type Observation } from '../../supervisor/observe/model.ts';
 import { termAt, withLeadersUpToDate } from '../../supervisor/observe/raft-log.ts';

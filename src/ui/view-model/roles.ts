@@ -1,5 +1,5 @@
 /** Describes the state of a process with a word and a symbol, so that it is readable without colours. Pure. */
-import { quorumOf } from '../../base/quorum.ts';
+import { quorumOf } from '../../base/algorithms/quorum.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import {
   isEtcd,

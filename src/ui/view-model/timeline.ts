@@ -1,6 +1,6 @@
 /** The leadership timeline: a lane for each member, marks for elections and faults on the same axis, and what happened in words. Pure. */
 
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import type { WriteFacts } from '../../chaos/load/write-facts.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { atLeast } from '../../supervisor/observe/event-text.ts';

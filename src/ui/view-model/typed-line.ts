@@ -1,5 +1,5 @@
 /** Edits the line for a process on pipes, as a terminal does in its canonical mode. Pure. */
-import { displayWidth } from '../../base/display-width.ts';
+import { displayWidth } from '../../base/text/display-width.ts';
 import type { KeyEvent, PasteEvent } from '../input/event.ts';
 import { withoutLastWord } from '../input/last-word.ts';
 import { printable } from './line.ts';

@@ -10,8 +10,13 @@ import { judgePresented } from '../../../src/base/certificates/presented.ts';
 import { verdictOn } from '../../../src/base/certificates/verdict.ts';
 import type { Authorities } from '../../../src/base/certificates/verify.ts';
 import { err } from '../../../src/base/result.ts';
-import { has, type Made, make, named, pairOf } from '../../support/any-certificate.ts';
-import { type CertificateCase, certificateCases, type Role, timeless } from '../../support/certificate-cases.ts';
+import { has, type Made, make, named, pairOf } from '../../support/certificates/any-certificate.ts';
+import {
+  type CertificateCase,
+  certificateCases,
+  type Role,
+  timeless,
+} from '../../support/certificates/certificate-cases.ts';
 
 const anyServer = pairOf([make({ subject: named('server'), extensions: [] })]);
 const cases = { client: certificateCases('client'), server: certificateCases('server') };

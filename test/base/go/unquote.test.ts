@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { textOfBytes } from '../../../src/base/byte-text.ts';
 import { goQuote } from '../../../src/base/go/quote.ts';
 import { goUnquote } from '../../../src/base/go/unquote.ts';
+import { textOfBytes } from '../../../src/base/text/byte-text.ts';
 
 describe('goUnquote', () => {
   it('reads back what Go quotes, and leaves the rest', async () => {

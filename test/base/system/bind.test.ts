@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, Socket } from 'node:net';
 import { execa } from 'execa';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { answers } from '../../../src/base/system/bind.ts';
-import { canMakeHosts } from '../../support/hosts.ts';
+import { canMakeHosts } from '../../support/machine/hosts.ts';
 
 it.runIf(process.platform === 'linux')(
   'a port that hangs counts as taken only while a socket listens there',

@@ -10,8 +10,8 @@ import type { LockMode, Release } from '../../../src/base/system/api.ts';
 import { lock as linuxLock } from '../../../src/base/system/linux-locks.ts';
 import { system } from '../../../src/base/system/system.ts';
 import { trySignal } from '../../../src/supervisor/process/alive.ts';
-import { isLinux, isRunning, setsid } from '../../support/processes.ts';
-import { programOnPath } from '../../support/real-etcd.ts';
+import { isLinux, isRunning, setsid } from '../../support/machine/processes.ts';
+import { programOnPath } from '../../support/real-etcd/real-etcd.ts';
 
 /** Starts a shell as the leader of a session. Resolves when it has printed a number. */
 async function started(script: string): Promise<{ pid: number; said: number }> {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
-import { Redactor } from '../../../src/base/redactor.ts';
+import { Redactor } from '../../../src/base/notices/redactor.ts';
 import { hrtimeOriginMs, runClock } from '../../../src/chaos/clock.ts';
 import { causesOf } from '../../../src/chaos/evidence/causes.ts';
 import { junitXml } from '../../../src/chaos/evidence/junit.ts';
@@ -23,7 +23,7 @@ import {
 import { flagWords } from '../../../src/chaos/runner/request.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { type PlannedStep, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
-import { parseXml } from '../../support/strict-xml.ts';
+import { parseXml } from '../../support/chaos/strict-xml.ts';
 import { sweep } from '../../support/sweep.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-evidence-'));

@@ -1,11 +1,11 @@
 import { expect, it, vi } from 'vitest';
-import { Redactor } from '../../../src/base/redactor.ts';
+import { Redactor } from '../../../src/base/notices/redactor.ts';
 import { failureStory, tellingOutput } from '../../../src/chaos/evidence/failure-story.ts';
 import { endingOf } from '../../../src/chaos/evidence/last-slide.ts';
 import type { WitnessEntry } from '../../../src/chaos/history/verdict.ts';
 import { checkWorkload } from '../../../src/chaos/history/workloads/check.ts';
 import type { CheckResult, MemberEvent, ScenarioResult } from '../../../src/chaos/result/result.ts';
-import { ChaosScreen } from '../../../src/cli/chaos-screen.ts';
+import { ChaosScreen } from '../../../src/cli/chaos/chaos-screen.ts';
 import { parsed } from '../history/workloads/histories.ts';
 
 function operation(callMs: number, who: string, request: string, answer: string): WitnessEntry {

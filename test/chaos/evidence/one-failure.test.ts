@@ -1,12 +1,12 @@
 /** How a failed probe is reported, after which the wait for a recovery has failed too. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { Redactor } from '../../../src/base/redactor.ts';
+import { Redactor } from '../../../src/base/notices/redactor.ts';
 import { annotationLines } from '../../../src/chaos/evidence/annotations.ts';
 import { failureStory } from '../../../src/chaos/evidence/failure-story.ts';
 import { junitXml } from '../../../src/chaos/evidence/junit.ts';
 import { summaryMarkdown } from '../../../src/chaos/evidence/summary.ts';
 import type { CheckResult, ScenarioResult, StepResult } from '../../../src/chaos/result/result.ts';
-import { ChaosScreen } from '../../../src/cli/chaos-screen.ts';
+import { ChaosScreen } from '../../../src/cli/chaos/chaos-screen.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 
 afterEach(() => vi.restoreAllMocks());

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { Redactor } from '../../../src/base/redactor.ts';
+import { Redactor } from '../../../src/base/notices/redactor.ts';
 import { copyHistory, copyLogs } from '../../../src/chaos/evidence/redacted-copy.ts';
 
 const [first, second] = ['first-secret-0123', 'second-secret-456'];

@@ -1,7 +1,7 @@
 /** Clients that take locks with one lease for a long time, as etcd's sessions do, on a correct store in miniature. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { sweep } from '../../support/sweep.ts';
 import { complaintsOf } from './judge.ts';
 import type { Line } from './model.ts';

@@ -2,7 +2,7 @@
  * A correct cluster in miniature, and clients that record what they see of it. The seed decides what they ask for, how requests overlap, and
  * which answers get lost.
  */
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 
 /** A line of a history, before it is written down. */
 export type Line = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 /** Lists the histories that differ from a given one in one field, one item of a list, one line, or the time of one operation. */
 
-import { isObject } from '../../../src/base/json-check.ts';
+import { isObject } from '../../../src/base/json/json-check.ts';
 import type { Line } from './model.ts';
 
 export interface Mutant<T> {

@@ -3,7 +3,7 @@
  * nothing with the checkers: it tries each write without an answer at every free revision, and executes all requests on a map.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 
 /** A line of a history or a part of one, with the fields that the oracle knows. */
 export type Entry = {

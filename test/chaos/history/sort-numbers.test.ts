@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { countBelow, sortedPlaces } from '../../../src/chaos/history/sort-numbers.ts';
 
 it.each([10, 4095, 4096, 20_000])('%i numbers are sorted, and equal ones keep their order', (count) => {

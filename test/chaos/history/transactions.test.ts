@@ -1,7 +1,7 @@
 /** Transactions with several conditions, both branches, and ranges, on a correct store in miniature. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { sweep } from '../../support/sweep.ts';
 import { check, codesOf, complaintsOf, inTurn } from './judge.ts';
 import type { Line } from './model.ts';

@@ -2,7 +2,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { GentleLoad, readGentleKey } from '../../../src/chaos/load/gentle-load.ts';
 import { slowWriteMs } from '../../../src/chaos/load/write-facts.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
-import { answerWith, fail, grpcServer } from '../../support/grpc-answers.ts';
+import { answerWith, fail, grpcServer } from '../../support/clients/grpc-answers.ts';
 
 const closers: (() => void)[] = [];
 afterEach(() => {

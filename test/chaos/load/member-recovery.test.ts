@@ -8,7 +8,7 @@ import { loadPlan } from '../../../src/chaos/load/etcd/plan.ts';
 import { Tally } from '../../../src/chaos/load/etcd/tally.ts';
 import { HistoryFile } from '../../../src/chaos/load/history-file.ts';
 import { statusCode } from '../../../src/etcd/grpc/status.ts';
-import { answerWith, fail, grpcServer } from '../../support/grpc-answers.ts';
+import { answerWith, fail, grpcServer } from '../../support/clients/grpc-answers.ts';
 
 async function startMember(acceptsPuts: () => boolean): Promise<string> {
   const server = await grpcServer((stream, path) => {

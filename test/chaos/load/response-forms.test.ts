@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { textsOf } from '../../../src/base/qualifier.ts';
+import { textsOf } from '../../../src/base/notices/qualifier.ts';
 import { ok } from '../../../src/base/result.ts';
 import { checkWorkload } from '../../../src/chaos/history/workloads/check.ts';
 import type { OperationType } from '../../../src/chaos/history/workloads/history.ts';
@@ -17,7 +17,7 @@ import type { Reply } from '../../../src/chaos/load/workloads/plan.ts';
 import { ResponseForms } from '../../../src/chaos/load/workloads/response-forms.ts';
 import { WorkloadRun } from '../../../src/chaos/load/workloads/workload-run.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { parsed } from '../history/workloads/histories.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 

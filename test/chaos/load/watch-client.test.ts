@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { ok } from '../../../src/base/result.ts';
 import { Journal } from '../../../src/chaos/load/etcd/journal.ts';
 import { LoadKeys } from '../../../src/chaos/load/etcd/keys.ts';
@@ -13,7 +13,7 @@ import { HistoryFile } from '../../../src/chaos/load/history-file.ts';
 import { Pause } from '../../../src/chaos/load/pause.ts';
 import { EtcdClient } from '../../../src/etcd/client/etcd-client.ts';
 import { watchResponse } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
-import { framed, grpcServer } from '../../support/grpc-answers.ts';
+import { framed, grpcServer } from '../../support/clients/grpc-answers.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
 /**

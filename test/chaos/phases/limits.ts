@@ -1,4 +1,4 @@
-import { textsOf } from '../../../src/base/qualifier.ts';
+import { textsOf } from '../../../src/base/notices/qualifier.ts';
 import type { Limits } from '../../../src/chaos/search/phase.ts';
 import { qualifierFields } from '../../../src/chaos/search/result.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lenientPolicy, qualifier, type WarningPolicy } from '../../../src/base/qualifier.ts';
+import { lenientPolicy, qualifier, type WarningPolicy } from '../../../src/base/notices/qualifier.ts';
 import { junitXml } from '../../../src/chaos/evidence/junit.ts';
 import { summaryMarkdown } from '../../../src/chaos/evidence/summary.ts';
 import type { Outcome, ScenarioResult } from '../../../src/chaos/result/result.ts';

@@ -9,8 +9,8 @@ import { scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import type { MemberReport } from '../../../src/faults/elections/contest.ts';
 import { formatFault } from '../../../src/faults/planning/parse.ts';
 import type { Participant } from '../../../src/supervisor/participant.ts';
-import { faultOf } from '../../support/fault-words.ts';
-import { liveMember } from '../../support/participants.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
+import { liveMember } from '../../support/faults/participants.ts';
 import { membersOf } from '../runner/clusters/fake-cluster.ts';
 
 const etcd = ['e1', 'e2', 'e3'].map((name) => liveMember(name));

@@ -6,7 +6,7 @@ import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
 import { LeaderTimeline } from '../../../src/supervisor/observe/leader-timeline.ts';
 import { eventsMax, type Observation, type RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { RunEvents } from '../../../src/supervisor/observe/run-events.ts';
-import { cutLinks } from '../../support/fault-links.ts';
+import { cutLinks } from '../../support/faults/fault-links.ts';
 import { sweep } from '../../support/sweep.ts';
 
 const members = ['etcd1', 'etcd2', 'etcd3'];

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseShell } from '../../../src/base/shell-syntax.ts';
+import { parseShell } from '../../../src/base/shell/shell-syntax.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { slashComplaints } from '../../../src/chaos/scenario/parse-probes.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';

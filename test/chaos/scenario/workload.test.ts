@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { formatProblem } from '../../../src/base/files/problem.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { workloadReferences } from '../../../src/chaos/scenario/workload-references.ts';
-import { liveProcess } from '../../support/participants.ts';
+import { liveProcess } from '../../support/faults/participants.ts';
 
 const nodes = [liveProcess('n1', { cluster: 'kv' })];
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { gapsOf, missedServers, reachBlockers, sharedServers, withLaterRun } from '../../../src/chaos/search/reach.ts';
 import { implicitService } from '../../../src/run/project/implicit-services.ts';
 import { serviceParticipant } from '../../../src/supervisor/services/service.ts';
-import { liveProcess } from '../../support/participants.ts';
+import { liveProcess } from '../../support/faults/participants.ts';
 import { call, scenarioOf, shop } from '../phases/faults/shop.ts';
 
 const known = { ...shop, processes: [] };

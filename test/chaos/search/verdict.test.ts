@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lenientPolicy, qualifier, type WarningPolicy } from '../../../src/base/qualifier.ts';
+import { lenientPolicy, qualifier, type WarningPolicy } from '../../../src/base/notices/qualifier.ts';
 import type { Entry } from '../../../src/chaos/search/phase.ts';
 import type { Finding } from '../../../src/chaos/search/result.ts';
 import { blockersOf } from '../../../src/chaos/search/summary.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { Redactor } from '../../../src/base/redactor.ts';
+import { Redactor } from '../../../src/base/notices/redactor.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
 import type { Finding } from '../../../src/chaos/search/result.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';

@@ -1,7 +1,7 @@
 /** Whole searches of an atomic action, on virtual time. */
 
 import { describe, expect, it, vi } from 'vitest';
-import { qualifier } from '../../../src/base/qualifier.ts';
+import { qualifier } from '../../../src/base/notices/qualifier.ts';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { AtomicCheck } from '../../../src/chaos/runner/actions/atomic-check.ts';
 import { type Answers, answersLine } from '../../../src/chaos/scenario/answers.ts';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import type { TestContext } from 'vitest';
 import { stringify } from 'yaml';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { checkText, type Outcome, type ScenarioResult } from '../../../src/chaos/result/result.ts';
-import { scenarioFolder } from '../../support/scenario-folder.ts';
+import { scenarioFolder } from '../../support/chaos/scenario-folder.ts';
 import { parsed } from '../history/workloads/histories.ts';
 
 const nodes = ['n1', 'n2', 'n3'] as const;

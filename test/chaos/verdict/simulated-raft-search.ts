@@ -1,6 +1,7 @@
 /** Runs the real engine and the phase of faults on a declared Raft whose runs are only modelled: each step takes a fixed time. */
-import { pause } from '../../../src/base/pause.ts';
-import { seededRandom } from '../../../src/base/prng.ts';
+
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
+import { pause } from '../../../src/base/async/pause.ts';
 import { FaultPhase } from '../../../src/chaos/phases/faults/fault-phase.ts';
 import type { CheckReport, FaultPeriod, ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';

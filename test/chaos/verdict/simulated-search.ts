@@ -4,8 +4,8 @@
  */
 
 import { stringify } from 'yaml';
-import { pause } from '../../../src/base/pause.ts';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
+import { pause } from '../../../src/base/async/pause.ts';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { FaultPhase } from '../../../src/chaos/phases/faults/fault-phase.ts';
 import { type CheckReport, type ScenarioResult, type Span, severest } from '../../../src/chaos/result/result.ts';

@@ -1,6 +1,6 @@
 /** An application with a planted defect, on a virtual clock. The relay's real ledger decides which calls a fault hits. */
 
-import { pause } from '../../../src/base/pause.ts';
+import { pause } from '../../../src/base/async/pause.ts';
 import type { Clock, Timer } from '../../../src/base/ports.ts';
 import { ok } from '../../../src/base/result.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
@@ -12,7 +12,7 @@ import { sqlOperation } from '../../../src/faults/protocols/sql/calls.ts';
 import type { FaultCommand } from '../../../src/faults/table.ts';
 import { isInjection } from '../../../src/faults/table.ts';
 import type { FaultFacts, Observation, RunEvent } from '../../../src/supervisor/observe/model.ts';
-import { liveProcess } from '../../support/participants.ts';
+import { liveProcess } from '../../support/faults/participants.ts';
 import { SimulatedContext, type SimulatedRun } from './simulated-context.ts';
 
 /** All but `leak` show in an essential trial. */

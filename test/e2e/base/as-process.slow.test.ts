@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { bundledEtcd, TestMember } from '../../support/member.ts';
-import { isLinux } from '../../support/processes.ts';
-import { programOnPath } from '../../support/real-etcd.ts';
+import { isLinux } from '../../support/machine/processes.ts';
+import { bundledEtcd, TestMember } from '../../support/member/member.ts';
+import { programOnPath } from '../../support/real-etcd/real-etcd.ts';
 import { until } from '../../support/until.ts';
 
 const inRepository = (path: string) => resolve(import.meta.dirname, '../../..', path);

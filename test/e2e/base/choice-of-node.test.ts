@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { scratchFolder } from '../../support/clusters.ts';
+import { scratchFolder } from '../../support/clusters/clusters.ts';
 import { environmentIn } from '../ui/dashboard-terminal.ts';
 
 const root = join(import.meta.dirname, '../../..');

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { answerWith, grpcServer } from '../../support/grpc-answers.ts';
+import { answerWith, grpcServer } from '../../support/clients/grpc-answers.ts';
 
 const dist = resolve(import.meta.dirname, '../../../dist');
 /** Makes Node pass for another one, and tells what V8 was given. */

@@ -4,9 +4,9 @@ import { createServer } from 'node:http';
 import { networkInterfaces } from 'node:os';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../support/ports.ts';
-import { whyNoTap } from '../../support/tap.ts';
-import { UserRuns } from '../../support/user-runs.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
+import { UserRuns } from '../../support/faults/user-runs.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 
 const runs = new UserRuns();
 afterAll(() => runs.remove());

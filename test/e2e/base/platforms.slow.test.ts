@@ -7,8 +7,8 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { findOnPath } from '../../../src/supervisor/etcd/binary.ts';
-import { freeClientPort, freePorts } from '../../support/ports.ts';
-import { isLinux, isRunning, setsid } from '../../support/processes.ts';
+import { freeClientPort, freePorts } from '../../support/machine/ports.ts';
+import { isLinux, isRunning, setsid } from '../../support/machine/processes.ts';
 import { DashboardTerminal, environmentIn } from '../ui/dashboard-terminal.ts';
 
 const root = resolve(import.meta.dirname, '../../..');

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { describe, expect, it, type TestContext } from 'vitest';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { chaosProject } from './project.ts';
 
 /** Each segment of a path is a write to the store. */

@@ -2,7 +2,7 @@
 
 import { describe, expect, it, type TestContext } from 'vitest';
 import type { Exploration } from '../../../src/chaos/search/result.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { chaosProject } from './project.ts';
 
 const [storePort] = await freePorts(1);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { scenarioFolder } from '../../support/scenario-folder.ts';
+import { scenarioFolder } from '../../support/chaos/scenario-folder.ts';
 
 it('a fair probe on a named port is excused while its instance is killed', async (context) => {
   const files = {

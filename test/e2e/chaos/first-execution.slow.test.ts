@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { scenarioFolder } from '../../support/scenario-folder.ts';
+import { scenarioFolder } from '../../support/chaos/scenario-folder.ts';
 
 const scenario = (action: string) =>
   `settle: 100ms\nactions: { order: { exec: '${action}' } }\nsteps: [{ action: order }]`;

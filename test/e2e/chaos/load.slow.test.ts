@@ -8,9 +8,9 @@ import { startCluster } from 'clusterctl';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { LoadThread } from '../../../src/chaos/load/etcd/load-thread.ts';
 import { loadPlan } from '../../../src/chaos/load/etcd/plan.ts';
-import { createAuthority } from '../../support/certificates.ts';
-import { answerWith, grpcServer } from '../../support/grpc-answers.ts';
-import { freePorts } from '../../support/ports.ts';
+import { createAuthority } from '../../support/certificates/certificates.ts';
+import { answerWith, grpcServer } from '../../support/clients/grpc-answers.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { until } from '../../support/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-load-'));

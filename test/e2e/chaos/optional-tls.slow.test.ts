@@ -1,6 +1,6 @@
 /** An atomic action of an application that requires TLS to PostgreSQL, which the relay would decline. */
 import { expect, it } from 'vitest';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { chaosProject } from './project.ts';
 
 const db = `require('net').createServer((s) => s.on('error', () => {}).on('data', () => s.write('S'))).listen(process.env.PORT);`;

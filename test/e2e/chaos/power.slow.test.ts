@@ -1,6 +1,6 @@
 import { it } from 'vitest';
-import { flawedStoreFiles } from '../../support/set-store.ts';
-import { whyNoTap } from '../../support/tap.ts';
+import { flawedStoreFiles } from '../../support/chaos/set-store.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
 import { chaosProject } from './project.ts';
 
 it.skipIf(whyNoTap !== null)(

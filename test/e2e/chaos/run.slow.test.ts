@@ -153,7 +153,9 @@ expect: { http: { http://localhost:$PORT/: 200 } }`;
       /\nThe last line of app:\n {4}FATAL <b>\n\nFailure: .*\n(?: {2}.*\n)+failed; .*\nCause: probe health: .*\n {4}during fault pause app.*\n$/,
     );
     const page = readFileSync(join(folder, 'probed/report.html'), 'utf8');
-    expect(page).toMatch(/>Faults<.*>health<.*"found".*>app<.*"paused".*Latency of probe health.*FATAL &lt;b&gt;<\/pre>/s);
+    expect(page).toMatch(
+      />Faults<.*>health<.*"found".*>app<.*"paused".*Latency of probe health.*FATAL &lt;b&gt;<\/pre>/s,
+    );
   });
 
   it('does not let the first step overtake the first answer of a probe', async () => {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { rowsOf, sabotages } from '../../chaos/scenario/sabotages.ts';
-import { scenarioFolder } from '../../support/scenario-folder.ts';
+import { scenarioFolder } from '../../support/chaos/scenario-folder.ts';
 import { chaosProject } from './project.ts';
 
 const rows = Object.entries(sabotages).map(([key, row]) => ({ key, ...row }));

@@ -1,8 +1,8 @@
 /** Scenarios with `stale-primary` on a Redis that is a process of the run. */
 import { describe, expect, it, type TestContext } from 'vitest';
 import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
-import { freePorts } from '../../support/ports.ts';
-import { programOnPath } from '../../support/real-etcd.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { programOnPath } from '../../support/real-etcd/real-etcd.ts';
 import { chaosProject } from './project.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** What the sweep must see, or admit that it does not. test/chaos/verdict/searches.test.ts has the rules on a virtual clock. */
 import { describe, expect, it, type TestContext } from 'vitest';
-import { whyNoTap } from '../../support/tap.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
 import { chaosProject } from './project.ts';
 
 const pay = `const { env } = process, fs = require('fs'), charges = [];

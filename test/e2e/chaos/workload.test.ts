@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { scenarioFolder } from '../../support/scenario-folder.ts';
+import { scenarioFolder } from '../../support/chaos/scenario-folder.ts';
 
 const files = {
   Procfile: 'web: node web.cjs',

@@ -2,8 +2,8 @@
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { etcdctl } from '../../../src/cli/etcd-tools/etcdctl/commands.ts';
-import { replayCtl } from '../../support/ctl-replay.ts';
-import { runTool } from '../../support/tool-host.ts';
+import { replayCtl } from '../../support/real-etcd/ctl-replay.ts';
+import { runTool } from '../../support/real-etcd/tool-host.ts';
 
 it.each(['ctl-s36-c36', 'ctl-auth-s36-c36'])('etcdctl prints what is recorded in %s', async (recording) => {
   const program = resolve(import.meta.dirname, '../../../dist/shims/etcdctl');

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { defaultRelease } from '../../../src/etcd/releases.ts';
-import { type Run, run } from '../../support/real-etcd.ts';
+import { type Run, run } from '../../support/real-etcd/real-etcd.ts';
 
 const root = resolve(import.meta.dirname, '../../..');
 const bin = join(root, 'bin/clusterctl');

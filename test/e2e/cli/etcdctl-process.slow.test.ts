@@ -8,10 +8,10 @@ import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { rangeResponse } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseKeepAliveResponse } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { keyValue } from '../../../src/etcd/proto/mvccpb.ts';
-import { createAuthority } from '../../support/certificates.ts';
-import { answerWith, framed, grpcServer } from '../../support/grpc-answers.ts';
-import { isLinux } from '../../support/processes.ts';
-import { run } from '../../support/real-etcd.ts';
+import { createAuthority } from '../../support/certificates/certificates.ts';
+import { answerWith, framed, grpcServer } from '../../support/clients/grpc-answers.ts';
+import { isLinux } from '../../support/machine/processes.ts';
+import { run } from '../../support/real-etcd/real-etcd.ts';
 import { DashboardTerminal, environmentIn } from '../ui/dashboard-terminal.ts';
 
 const etcdctl = resolve(import.meta.dirname, '../../../dist/shims/etcdctl');

@@ -18,7 +18,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { freeClientPort } from '../../support/ports.ts';
+import { freeClientPort } from '../../support/machine/ports.ts';
 import { type Installation, install, Run } from '../supervisor-harness.ts';
 
 let installation: Installation;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import { freeClientPort, freePorts } from '../../support/ports.ts';
+import { freeClientPort, freePorts } from '../../support/machine/ports.ts';
 import { builtIn, type Installation, Run } from '../supervisor-harness.ts';
 
 let installation: Installation;

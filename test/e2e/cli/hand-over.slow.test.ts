@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createAuthority } from '../../support/certificates.ts';
-import { program } from '../../support/elsewhere.ts';
-import { documentsIn, exportProject, project } from '../../support/exported-project.ts';
-import { freePorts } from '../../support/ports.ts';
-import { realProgram } from '../../support/real-etcd.ts';
+import { createAuthority } from '../../support/certificates/certificates.ts';
+import { program } from '../../support/clusters/elsewhere.ts';
+import { documentsIn, exportProject, project } from '../../support/containers/exported-project.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { realProgram } from '../../support/real-etcd/real-etcd.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 

@@ -1,6 +1,6 @@
 /** Messages that lead to the flag, setting or command that was meant. */
 import { expect, it } from 'vitest';
-import { needsGit } from '../../support/git.ts';
+import { needsGit } from '../../support/machine/git.ts';
 import { project } from '../supervisor/shell-project.ts';
 
 it('start and init name the setting for a variable of overmind', async () => {

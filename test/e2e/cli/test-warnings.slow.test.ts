@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import type { Qualifier } from '../../../src/base/qualifier.ts';
+import type { Qualifier } from '../../../src/base/notices/qualifier.ts';
 import { builtIn, Run, workplace } from '../supervisor-harness.ts';
 
 const place = workplace();

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FaultRun } from '../../support/fault-run.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
 import { workplace } from '../supervisor-harness.ts';
 
 let run: FaultRun;

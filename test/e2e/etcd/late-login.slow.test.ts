@@ -1,6 +1,6 @@
 import type { Member } from 'clusterctl';
 import { expect, it, onTestFinished } from 'vitest';
-import { startCluster } from '../../support/lenient-cluster.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
 
 it('a member that has not applied a login yet waits for it, and then accepts its token', async () => {
   const cluster = await startCluster({ flags: { 'bcrypt-cost': 4 } });

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { FaultRun } from '../../support/fault-run.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
 
 const files = {
   Procfile: 'api: node api.cjs\nweb: node web.cjs\n',

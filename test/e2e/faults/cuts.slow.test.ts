@@ -5,10 +5,10 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { system } from '../../../src/base/system/system.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import { freePorts } from '../../support/ports.ts';
-import { whyNoTap } from '../../support/tap.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
+import { UserRuns } from '../../support/faults/user-runs.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { until } from '../../support/until.ts';
-import { UserRuns } from '../../support/user-runs.ts';
 
 const runs = new UserRuns();
 afterAll(() => runs.remove());

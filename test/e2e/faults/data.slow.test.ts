@@ -1,9 +1,9 @@
 /** Faults on the data, the disks, the clocks and the membership of a generated cluster of bundled members. */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { TestClient } from '../../support/client.ts';
-import { FaultRun } from '../../support/fault-run.ts';
-import { isLinux, stateOf } from '../../support/processes.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
+import { isLinux, stateOf } from '../../support/machine/processes.ts';
 
 let run: FaultRun;
 beforeAll(async () => {

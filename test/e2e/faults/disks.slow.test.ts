@@ -7,8 +7,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { readProc, readStatus } from '../../../src/base/system/proc.ts';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
 import { runPage } from '../../manual/run-page.ts';
-import { FaultRun } from '../../support/fault-run.ts';
-import { whyNoTap } from '../../support/tap.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
 import { until } from '../../support/until.ts';
 
 const program = join(import.meta.dirname, '../../../bin/clusterctl');

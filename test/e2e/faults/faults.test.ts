@@ -6,10 +6,10 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { AdminMessage, AdminStatus } from '../../../src/etcd/admin-protocol.ts';
 import { AdminClient } from '../../../src/supervisor/etcd/admin-client.ts';
-import { TestClient } from '../../support/client.ts';
-import { FaultRun } from '../../support/fault-run.ts';
-import { stateOf } from '../../support/processes.ts';
-import { writeProcfile } from '../../support/procfile.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import { writeProcfile } from '../../support/clusters/procfile.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
+import { stateOf } from '../../support/machine/processes.ts';
 
 const program = join(import.meta.dirname, '../../../bin/clusterctl');
 const scratch = mkdtempSync(join(tmpdir(), 'clusterctl-faults-'));

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
-import { freeClientPort } from '../../support/ports.ts';
-import { isRunning } from '../../support/processes.ts';
-import { run as runProgram } from '../../support/real-etcd.ts';
+import { freeClientPort } from '../../support/machine/ports.ts';
+import { isRunning } from '../../support/machine/processes.ts';
+import { run as runProgram } from '../../support/real-etcd/real-etcd.ts';
 import { until } from '../../support/until.ts';
 
 const program = resolve(import.meta.dirname ?? '.', '../../../bin/clusterctl');

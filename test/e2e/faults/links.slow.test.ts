@@ -1,7 +1,7 @@
 /** Faults on the links of a real cluster of three: which links are cut, and how the members react. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { FaultRun } from '../../support/fault-run.ts';
-import { arriveOn, provesEachLink, survivesLateMessages } from '../../support/link-table.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
+import { arriveOn, provesEachLink, survivesLateMessages } from '../../support/faults/link-table.ts';
 
 let run: FaultRun;
 beforeAll(async () => {

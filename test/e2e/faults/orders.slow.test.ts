@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { FaultRun } from '../../support/fault-run.ts';
-import { run as runProgram } from '../../support/real-etcd.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
+import { run as runProgram } from '../../support/real-etcd/real-etcd.ts';
 
 let run: FaultRun;
 beforeAll(async () => {

@@ -1,6 +1,6 @@
 /** The shortest use of the disk tracer. disks.slow.test.ts has the other disk faults. */
 import { expect, it } from 'vitest';
-import { whyNoTap } from '../../support/tap.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
 import { chaosProject } from '../chaos/project.ts';
 
 it.skipIf(whyNoTap !== null)(`a power failure discards only the unsynced bytes${whyNoTap ?? ''}`, async (context) => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { startCluster } from '../../support/lenient-cluster.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
 import { until } from '../../support/until.ts';
 
 const dist = fileURLToPath(new URL('../../../dist', import.meta.url));

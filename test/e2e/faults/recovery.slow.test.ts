@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { freeClientPort, freePorts } from '../../support/ports.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { freeClientPort, freePorts } from '../../support/machine/ports.ts';
 
 const program = join(import.meta.dirname, '../../../bin/clusterctl');
 

@@ -6,9 +6,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { elsewhere } from '../../support/elsewhere.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { freePorts } from '../../support/ports.ts';
+import { elsewhere } from '../../support/clusters/elsewhere.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 
 // Each test runs many commands, one after the other.
 vi.setConfig({ testTimeout: 180_000 });

@@ -1,6 +1,6 @@
 /** A command that goes wrong leaves no fault on a cluster that runs elsewhere, and no fault is reported as more than it is. */
 import { expect, it, vi } from 'vitest';
-import { elsewhere } from '../../support/elsewhere.ts';
+import { elsewhere } from '../../support/clusters/elsewhere.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 

@@ -1,9 +1,9 @@
 /** Faults on the links to a server outside the run, under the tap where there is one, and without it. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { echoProject, echoService } from '../../support/echo-service.ts';
-import { FaultRun } from '../../support/fault-run.ts';
+import { echoProject, echoService } from '../../support/faults/echo-service.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
 import { isFull } from '../../support/sweep.ts';
-import { whyNoTap } from '../../support/tap.ts';
 import { until } from '../../support/until.ts';
 
 it.each(whyNoTap === null ? ['on', ...(isFull ? ['off'] : [])] : ['off'])(

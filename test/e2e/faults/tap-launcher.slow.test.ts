@@ -17,7 +17,7 @@ import recipes from '../../../src/run/programs/c-programs.json' with { type: 'js
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
 import { type ProcessGroup, type Streams, startGroup } from '../../../src/supervisor/process/group.ts';
 import { loadTerminals, usualSize } from '../../../src/supervisor/process/on-terminal.ts';
-import { watchListeners, whyNoTap } from '../../support/tap.ts';
+import { watchListeners, whyNoTap } from '../../support/faults/tap.ts';
 import { settled, until } from '../../support/until.ts';
 
 const source = fileURLToPath(new URL('../../../src/faults/proxy/tap/tap.c', import.meta.url));

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { shellWord } from '../../../src/base/shell-word.ts';
-import { program } from '../../support/elsewhere.ts';
-import { canMakeHosts, type Host, makeHosts, on } from '../../support/hosts.ts';
-import { whyNoTap } from '../../support/tap.ts';
+import { shellWord } from '../../../src/base/shell/shell-word.ts';
+import { program } from '../../support/clusters/elsewhere.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
+import { canMakeHosts, type Host, makeHosts, on } from '../../support/machine/hosts.ts';
 import { until } from '../../support/until.ts';
 
 const [address, secondAddress, dbPort] = ['10.9.0.254', '10.9.0.253', '5000'];

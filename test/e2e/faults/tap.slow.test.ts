@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import { FaultRun } from '../../support/fault-run.ts';
-import { whyNoTap } from '../../support/tap.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
 import { until } from '../../support/until.ts';
 
 const program = fileURLToPath(new URL('../../../dist/clusterctl.js', import.meta.url));

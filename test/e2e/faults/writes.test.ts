@@ -1,7 +1,7 @@
 /** Writes to a member that is cut off. If the client has given up on a write, it does not come back when the cut is healed. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TestClient } from '../../support/client.ts';
-import { FaultRun } from '../../support/fault-run.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
 
 let run: FaultRun;
 beforeAll(async () => {

@@ -9,10 +9,17 @@ import { historyChecks } from '../../../src/chaos/runner/expect/history-checks.t
 import { judge } from '../../../src/chaos/runner/judge.ts';
 import { controlFolder } from '../../../src/supervisor/control/path.ts';
 import { askMember } from '../../../src/supervisor/etcd/admin-client.ts';
-import { TestClient } from '../../support/client.ts';
-import { clientOf, exitCodeOf, memberOf, scratchFolder, statusOf, untilLogged } from '../../support/clusters.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { measuredHost, probeOptions } from '../../support/measured-host.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import {
+  clientOf,
+  exitCodeOf,
+  memberOf,
+  scratchFolder,
+  statusOf,
+  untilLogged,
+} from '../../support/clusters/clusters.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { measuredHost, probeOptions } from '../../support/clusters/measured-host.ts';
 
 /** All members share one thread, which a busy machine gives no more time than one process. */
 const patiently = { within: '60s' };

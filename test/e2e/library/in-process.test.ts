@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { type Cluster, startCluster } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { clientOf, memberOf, statusOf } from '../../support/clusters.ts';
+import { clientOf, memberOf, statusOf } from '../../support/clusters/clusters.ts';
 
 const etcdctl = fileURLToPath(new URL('../../../dist/shims/etcdctl', import.meta.url));
 

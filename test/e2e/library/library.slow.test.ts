@@ -10,9 +10,9 @@ import { compileFunction, createContext, runInContext } from 'node:vm';
 import { type Cluster, ClusterError, startCluster } from 'clusterctl';
 import { execaSync } from 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { type Outcome, TestClient } from '../../support/client.ts';
-import { statusOf } from '../../support/clusters.ts';
-import { freePorts } from '../../support/ports.ts';
+import { type Outcome, TestClient } from '../../support/clients/client.ts';
+import { statusOf } from '../../support/clusters/clusters.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const open: Cluster[] = [];

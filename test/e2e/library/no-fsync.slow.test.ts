@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
-import { clientOf, exitCodeOf, memberOf, scratchFolder } from '../../support/clusters.ts';
-import { programOnPath } from '../../support/real-etcd.ts';
+import { clientOf, exitCodeOf, memberOf, scratchFolder } from '../../support/clusters/clusters.ts';
+import { programOnPath } from '../../support/real-etcd/real-etcd.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const clusterctl = join(root, 'bin/clusterctl');

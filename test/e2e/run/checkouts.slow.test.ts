@@ -1,8 +1,8 @@
 /** A run belongs to its checkout. mishaps.slow.test.ts crosses mishaps with commands; this file has the single cases. */
 import { execa } from 'execa';
 import { it } from 'vitest';
-import { needsGit } from '../../support/git.ts';
-import { freePorts } from '../../support/ports.ts';
+import { needsGit } from '../../support/machine/git.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { until } from '../../support/until.ts';
 import { commitAll, machine } from './checkouts.ts';
 

@@ -6,8 +6,8 @@ import { execa } from 'execa';
 import type { TestContext } from 'vitest';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
 import { trySignal } from '../../../src/supervisor/process/alive.ts';
-import { cacheHome } from '../../support/cache-home.ts';
-import { processesWith, withoutAirPlay } from '../../support/processes.ts';
+import { cacheHome } from '../../support/machine/cache-home.ts';
+import { processesWith, withoutAirPlay } from '../../support/machine/processes.ts';
 import { until } from '../../support/until.ts';
 
 const repository = join(import.meta.dirname, '../../..');

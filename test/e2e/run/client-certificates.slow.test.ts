@@ -2,8 +2,6 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { FaultRun } from '../../support/fault-run.ts';
-import { bundledEtcd } from '../../support/member.ts';
 import {
   expectKnown,
   expectKnownByLog,
@@ -12,7 +10,9 @@ import {
   securedProcfile,
   startRejecting,
   startSecured,
-} from '../../support/secured-cluster.ts';
+} from '../../support/certificates/secured-cluster.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
+import { bundledEtcd } from '../../support/member/member.ts';
 
 // Started by its path, the bundled etcd is treated like any other: it has no admin socket, and is asked over its client port.
 describe('a run of etcds that ask for client certificates', () => {

@@ -3,7 +3,7 @@
  * Each row has one run and one test, and a second checkout that links the same Procfile runs beside all rows.
  */
 import { it } from 'vitest';
-import { needsGit } from '../../support/git.ts';
+import { needsGit } from '../../support/machine/git.ts';
 import { commitAll, machine } from './checkouts.ts';
 
 /** Like `pg_ctl stop`, the stop command of `db` ends whichever copy has written its file first. */

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { machine } from './checkouts.ts';
 
 const createDatabase = `node -e 'new (require("node:sqlite").DatabaseSync)("dev.db").exec("create table photos (file text)")'`;

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { EtcdClient } from '../../../src/etcd/client/etcd-client.ts';
-import { elsewhere } from '../../support/elsewhere.ts';
-import { realProgram } from '../../support/real-etcd.ts';
+import { elsewhere } from '../../support/clusters/elsewhere.ts';
+import { realProgram } from '../../support/real-etcd/real-etcd.ts';
 
 // Each test runs many commands, one after the other.
 vi.setConfig({ testTimeout: 180_000 });

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { freeClientPort } from '../../support/ports.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { freeClientPort } from '../../support/machine/ports.ts';
 
 const file = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 

@@ -2,9 +2,9 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { echoClient, echoProject, echoService } from '../../support/echo-service.ts';
-import { FaultRun } from '../../support/fault-run.ts';
-import { scenarioFolder } from '../../support/scenario-folder.ts';
+import { scenarioFolder } from '../../support/chaos/scenario-folder.ts';
+import { echoClient, echoProject, echoService } from '../../support/faults/echo-service.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
 import { until } from '../../support/until.ts';
 
 it("dependsOn waits for a service and logs why, a restart does not wait, and status shows the service's state", async () => {

@@ -17,7 +17,7 @@ import { execa } from 'execa';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 
 const root = join(import.meta.dirname, '../../..');
 const entryPoints = [

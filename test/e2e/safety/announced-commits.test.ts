@@ -1,8 +1,8 @@
 /** A leader tells its followers of a commit before it answers the client. Without a quorum, nobody can tell them later. */
 import { expect, it, onTestFinished } from 'vitest';
 import { EtcdClient } from '../../../src/etcd/client/etcd-client.ts';
-import { TestMember } from '../../support/member.ts';
-import { leaderAmong, put } from '../../support/put-calls.ts';
+import { TestMember } from '../../support/member/member.ts';
+import { leaderAmong, put } from '../../support/member/put-calls.ts';
 
 /** Starts two members. No client is connected to the follower, and heartbeats, which carry the commit index too, are rare. */
 async function leaderAndFollower() {

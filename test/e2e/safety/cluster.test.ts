@@ -1,10 +1,10 @@
 /** Bundled members keep what they have acknowledged when their processes are killed. */
 import type { Cluster, Member } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { clientOf } from '../../support/clusters.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
+import { hashesOf, WriteLoad } from '../../support/clients/write-load.ts';
+import { clientOf } from '../../support/clusters/clusters.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
 import { sweep } from '../../support/sweep.ts';
-import { hashesOf, WriteLoad } from '../../support/write-load.ts';
 
 /** The default timeout of 10 s is too short for a busy machine. */
 const patiently = { within: '60s' } as const;

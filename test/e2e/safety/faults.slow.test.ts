@@ -1,7 +1,7 @@
 /** What bundled members acknowledge under a partition and before a power failure. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { TestClient } from '../../support/client.ts';
-import { FaultRun } from '../../support/fault-run.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
 
 let run: FaultRun;
 beforeAll(async () => {

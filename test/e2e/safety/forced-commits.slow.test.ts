@@ -1,9 +1,9 @@
 /** What the file `db` holds if a member is killed as soon as it has reported something. The batch interval is too long to help. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { TestClient } from '../../support/client.ts';
-import { clientOf } from '../../support/clusters.ts';
-import { databaseOf } from '../../support/database.ts';
-import { TestMember } from '../../support/member.ts';
+import type { TestClient } from '../../support/clients/client.ts';
+import { clientOf } from '../../support/clusters/clusters.ts';
+import { databaseOf } from '../../support/member/database.ts';
+import { TestMember } from '../../support/member/member.ts';
 import { until } from '../../support/until.ts';
 
 async function started(flags: readonly string[]) {

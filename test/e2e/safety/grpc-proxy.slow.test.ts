@@ -1,9 +1,9 @@
 /** What clients get through `etcd grpc-proxy` while members die. */
 
 import { expect, it, onTestFinished } from 'vitest';
-import { clientOf, memberOf } from '../../support/clusters.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { page, startProxy, watching } from '../../support/proxy.ts';
+import { clientOf, memberOf } from '../../support/clusters/clusters.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { page, startProxy, watching } from '../../support/member/proxy.ts';
 import { until } from '../../support/until.ts';
 
 it('a gRPC proxy loses no event and no lease, and serves no stale read, while each member is killed in turn', async () => {

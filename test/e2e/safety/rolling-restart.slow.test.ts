@@ -1,8 +1,8 @@
 /** A rolling restart of real members, while clients write. */
 import { expect, it } from 'vitest';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
-import { bundledEtcd } from '../../support/member.ts';
-import { hashesOf, WriteLoad } from '../../support/write-load.ts';
+import { hashesOf, WriteLoad } from '../../support/clients/write-load.ts';
+import { bundledEtcd } from '../../support/member/member.ts';
 import { Run, workplace } from '../supervisor-harness.ts';
 
 const place = workplace('SIGTERM', async (run) => {

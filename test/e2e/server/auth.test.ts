@@ -1,7 +1,7 @@
 /** Passwords, hashes and tokens stay out of everything that a member writes or shows. */
 import { expect, it } from 'vitest';
-import { TestClient } from '../../support/client.ts';
-import { FaultRun } from '../../support/fault-run.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
 import { until } from '../../support/until.ts';
 
 it('no secret gets into log lines, metrics, debug pages or errors', async () => {

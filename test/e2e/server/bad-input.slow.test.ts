@@ -3,9 +3,9 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { clientOf } from '../../support/clusters.ts';
-import { bundledEtcd, TestMember } from '../../support/member.ts';
-import { run } from '../../support/real-etcd.ts';
+import { clientOf } from '../../support/clusters/clusters.ts';
+import { bundledEtcd, TestMember } from '../../support/member/member.ts';
+import { run } from '../../support/real-etcd/real-etcd.ts';
 
 /** Runs the member until it ends by itself. Returns its exit code and its last log line. */
 async function startAndFail(

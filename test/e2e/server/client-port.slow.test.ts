@@ -6,9 +6,9 @@ import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { clientOf } from '../../support/clusters.ts';
-import { bundledEtcd, TestMember } from '../../support/member.ts';
-import { freePorts } from '../../support/ports.ts';
+import { clientOf } from '../../support/clusters/clusters.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { bundledEtcd, TestMember } from '../../support/member/member.ts';
 
 async function startMember(flags: readonly string[] = []): Promise<TestMember> {
   const member = await TestMember.create({ flags });

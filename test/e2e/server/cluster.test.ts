@@ -1,12 +1,12 @@
 /** The bundled member as users meet it: its processes, signals, and a client that shares no code with it. */
 import type { Cluster, Member } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clientOf, memberOf, scratchFolder, untilLogged } from '../../support/clusters.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { TestMember } from '../../support/member.ts';
-import { writeProcfile } from '../../support/procfile.ts';
-import { TestWatch } from '../../support/watch.ts';
-import { hashesOf } from '../../support/write-load.ts';
+import { TestWatch } from '../../support/clients/watch.ts';
+import { hashesOf } from '../../support/clients/write-load.ts';
+import { clientOf, memberOf, scratchFolder, untilLogged } from '../../support/clusters/clusters.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { writeProcfile } from '../../support/clusters/procfile.ts';
+import { TestMember } from '../../support/member/member.ts';
 
 /** The default timeout of 10 s is too short for a busy machine. */
 const patiently = { within: '60s' } as const;

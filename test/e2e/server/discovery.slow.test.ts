@@ -1,14 +1,14 @@
 /** Members and tools that find a cluster at a discovery service, or in DNS. */
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { createAuthority } from '../../support/certificates.ts';
-import { clientOf, scratchFolder } from '../../support/clusters.ts';
-import { expectOneCluster, newMember, seekers, sizeKey } from '../../support/discovery.ts';
-import { startDns } from '../../support/dns-server.ts';
-import { bundledEtcd, type TestMember } from '../../support/member.ts';
-import { freePorts } from '../../support/ports.ts';
-import { startProxy } from '../../support/proxy.ts';
-import { run } from '../../support/real-etcd.ts';
+import { createAuthority } from '../../support/certificates/certificates.ts';
+import { clientOf, scratchFolder } from '../../support/clusters/clusters.ts';
+import { startDns } from '../../support/machine/dns-server.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { expectOneCluster, newMember, seekers, sizeKey } from '../../support/member/discovery.ts';
+import { bundledEtcd, type TestMember } from '../../support/member/member.ts';
+import { startProxy } from '../../support/member/proxy.ts';
+import { run } from '../../support/real-etcd/real-etcd.ts';
 
 const etcdctl = join(dirname(bundledEtcd), 'etcdctl');
 

@@ -2,9 +2,9 @@
 import http from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { memberId } from '../../../src/server/cluster/ids.ts';
-import { call, put } from '../../support/calls.ts';
-import { TestMember } from '../../support/member.ts';
-import { freePorts } from '../../support/ports.ts';
+import { call, put } from '../../support/clients/calls.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { TestMember } from '../../support/member/member.ts';
 
 /** etcd gives each peer a second to answer. A running peer may be busy, so its answer may take this long. */
 const slowAnswerMs = 600;

@@ -1,8 +1,8 @@
 /** The JSON gateway of the bundled member. */
 import type { Cluster } from 'clusterctl';
 import { expect, it } from 'vitest';
-import { replayGateway } from '../../support/gateway-replay.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { replayGateway } from '../../support/real-etcd/gateway-replay.ts';
 
 it('the JSON gateway of the bundled member answers the recorded requests as etcd 3.6.5 answered them', async () => {
   await using cluster = await startCluster({ members: 1 });

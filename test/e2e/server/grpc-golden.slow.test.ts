@@ -1,13 +1,13 @@
 /** Replays the recorded gRPC calls, also those made while a majority was down, against three processes of the bundled member. */
 import type { Cluster } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TestClient } from '../../support/client.ts';
-import { memberOf } from '../../support/clusters.ts';
-import { replayGoldens } from '../../support/golden-replay.ts';
-import { leaderLost } from '../../support/leases.ts';
-import { startWritten } from '../../support/procfile.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import { leaderLost } from '../../support/clients/leases.ts';
+import { TestWatch } from '../../support/clients/watch.ts';
+import { memberOf } from '../../support/clusters/clusters.ts';
+import { startWritten } from '../../support/clusters/procfile.ts';
+import { replayGoldens } from '../../support/real-etcd/golden-replay.ts';
 import { isFull } from '../../support/sweep.ts';
-import { TestWatch } from '../../support/watch.ts';
 
 let cluster: Cluster;
 beforeAll(async () => {

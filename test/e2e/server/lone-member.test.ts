@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { TestMember } from '../../support/member.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { TestMember } from '../../support/member/member.ts';
 
 it('a member without a quorum says that it lives, that it is not healthy, and its metrics', {
   tags: 'slow',

@@ -5,9 +5,9 @@ import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { canReusePort } from '../../../src/server/config/support.ts';
 import { pprofProfile } from '../../../src/server/pprof/encode.ts';
-import { clientOf } from '../../support/clusters.ts';
-import { newMember } from '../../support/discovery.ts';
-import { freePorts } from '../../support/ports.ts';
+import { clientOf } from '../../support/clusters/clusters.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { newMember } from '../../support/member/discovery.ts';
 import { until } from '../../support/until.ts';
 
 it('a slow call is logged without its key, in a log that is rotated', async () => {

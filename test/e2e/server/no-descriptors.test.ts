@@ -3,8 +3,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { Agent, get } from 'node:http';
 import { expect, it, onTestFinished } from 'vitest';
-import { clientOf } from '../../support/clusters.ts';
-import { TestMember } from '../../support/member.ts';
+import { clientOf } from '../../support/clusters/clusters.ts';
+import { TestMember } from '../../support/member/member.ts';
 
 const hasPrlimit = spawnSync('prlimit', ['--version']).status === 0;
 

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { keyOf } from '../../../src/etcd/proto/mvccpb.ts';
 import type { Page } from '../../../src/server/storage/bolt/page.ts';
-import { clientOf } from '../../support/clusters.ts';
-import { databasePath } from '../../support/database.ts';
-import { TestMember } from '../../support/member.ts';
-import { exitOf, fatals, flip, pagesOf } from '../../support/page-damage.ts';
+import { clientOf } from '../../support/clusters/clusters.ts';
+import { databasePath } from '../../support/member/database.ts';
+import { TestMember } from '../../support/member/member.ts';
+import { exitOf, fatals, flip, pagesOf } from '../../support/member/page-damage.ts';
 import { sweep } from '../../support/sweep.ts';
 
 const pageSize = 4096;

@@ -4,17 +4,17 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Cluster } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { createAuthority } from '../../support/certificates.ts';
-import { clientOf, memberOf, scratchFolder } from '../../support/clusters.ts';
-import { newMember } from '../../support/discovery.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { bundledEtcd } from '../../support/member.ts';
-import { freePorts } from '../../support/ports.ts';
-import { startWritten } from '../../support/procfile.ts';
-import { page, startProxy, watching } from '../../support/proxy.ts';
-import { run } from '../../support/real-etcd.ts';
+import { createAuthority } from '../../support/certificates/certificates.ts';
+import { TestWatch } from '../../support/clients/watch.ts';
+import { clientOf, memberOf, scratchFolder } from '../../support/clusters/clusters.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { startWritten } from '../../support/clusters/procfile.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { newMember } from '../../support/member/discovery.ts';
+import { bundledEtcd } from '../../support/member/member.ts';
+import { page, startProxy, watching } from '../../support/member/proxy.ts';
+import { run } from '../../support/real-etcd/real-etcd.ts';
 import { until } from '../../support/until.ts';
-import { TestWatch } from '../../support/watch.ts';
 
 const key = Buffer.from('k');
 

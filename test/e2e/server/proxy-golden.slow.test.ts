@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { replayGoldens } from '../../support/golden-replay.ts';
-import { startWritten } from '../../support/procfile.ts';
-import { startProxy } from '../../support/proxy.ts';
+import { startWritten } from '../../support/clusters/procfile.ts';
+import { startProxy } from '../../support/member/proxy.ts';
+import { replayGoldens } from '../../support/real-etcd/golden-replay.ts';
 
 it('a proxy answers the recorded gRPC calls as a member does', async () => {
   await using cluster = await startWritten(['etcd', 'etcd', 'etcd'], { flags: ['--bcrypt-cost=4'] });

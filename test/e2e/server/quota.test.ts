@@ -1,9 +1,9 @@
 /** A database that has reached its quota: what is refused, what still works, and how to recover. On a bundled member and on real etcd. */
 
 import { afterEach, describe, expect, it } from 'vitest';
-import { TestClient } from '../../support/client.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { realProgram } from '../../support/real-etcd.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { realProgram } from '../../support/real-etcd/real-etcd.ts';
 
 const closers: (() => Promise<void> | void)[] = [];
 afterEach(async () => {

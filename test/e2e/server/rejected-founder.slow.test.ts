@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { createAuthority, type Issued } from '../../support/certificates.ts';
-import { bundledEtcd, TestMember } from '../../support/member.ts';
-import { freePorts } from '../../support/ports.ts';
+import { createAuthority, type Issued } from '../../support/certificates/certificates.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { bundledEtcd, TestMember } from '../../support/member/member.ts';
 import { until } from '../../support/until.ts';
 
 it('a founder whose connections are rejected serves clients, but not after it has lost its data', async () => {

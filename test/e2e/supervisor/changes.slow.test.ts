@@ -2,7 +2,7 @@
 import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { withoutDockerShims } from '../../support/docker-shims.ts';
+import { withoutDockerShims } from '../../support/containers/docker-shims.ts';
 import { project } from '../supervisor-project.ts';
 
 const here = project();

@@ -3,8 +3,8 @@ import { createConnection, createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { socketPath } from '../../../src/supervisor/control/path.ts';
-import { freePorts } from '../../support/ports.ts';
-import { serveFakeMember } from '../../support/served-member.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { serveFakeMember } from '../../support/member/served-member.ts';
 import { type Run, workplace } from '../supervisor-harness.ts';
 
 const procfile = `web: trap "echo bye; exit 0" TERM; echo web up; while :; do sleep 0.05; done

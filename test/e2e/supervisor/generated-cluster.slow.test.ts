@@ -2,8 +2,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { withoutDockerShims } from '../../support/docker-shims.ts';
-import { freeClientPort, freePorts } from '../../support/ports.ts';
+import { withoutDockerShims } from '../../support/containers/docker-shims.ts';
+import { freeClientPort, freePorts } from '../../support/machine/ports.ts';
 import { startHarness } from './start-harness.ts';
 
 const { place, clusterctl, runIn, procfile } = startHarness();

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { setsid } from '../../support/processes.ts';
-import { expectGracefulStop, StoppedRun, ways } from '../../support/ways-to-stop.ts';
+import { expectGracefulStop, StoppedRun, ways } from '../../support/clusters/ways-to-stop.ts';
+import { setsid } from '../../support/machine/processes.ts';
 import { pressedAgain, workplace } from '../supervisor-harness.ts';
 
 const here = workplace('SIGTERM', (run) => expect.poll(() => run.survivors()).toEqual([]));

@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { expectFailOver } from '../../support/fail-over.ts';
+import { expectFailOver } from '../../support/clusters/fail-over.ts';
 import { builtIn, Run } from '../supervisor-harness.ts';
 import { ObservedCluster } from './observed-cluster.ts';
 

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { describe, expect, it } from 'vitest';
-import { isLinux } from '../../support/processes.ts';
+import { isLinux } from '../../support/machine/processes.ts';
 import { endlessGrace, startHarness } from './start-harness.ts';
 
 const { place, clusterctl, runIn, procfile } = startHarness();

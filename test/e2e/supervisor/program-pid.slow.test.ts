@@ -1,8 +1,8 @@
 /** What a signal to the PID that `status` shows does. */
 
 import { expect, it } from 'vitest';
-import { freeClientPort } from '../../support/ports.ts';
-import { isRunning } from '../../support/processes.ts';
+import { freeClientPort } from '../../support/machine/ports.ts';
+import { isRunning } from '../../support/machine/processes.ts';
 import { project } from './shell-project.ts';
 
 const server = `require('fs').appendFileSync('seen', process.pid + ' ' + process.env.A + '\\n'); setInterval(() => {}, 1000)`;

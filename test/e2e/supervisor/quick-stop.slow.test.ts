@@ -1,8 +1,8 @@
 /** Ctrl-C is quick, and SIGKILL is the last resort. test/interop/server-stops.deep.test.ts has the real servers. */
 import { expect, it } from 'vitest';
 import { system } from '../../../src/base/system/system.ts';
-import { processesWith } from '../../support/processes.ts';
-import { type Entry, StoppedRun, ways } from '../../support/ways-to-stop.ts';
+import { type Entry, StoppedRun, ways } from '../../support/clusters/ways-to-stop.ts';
+import { processesWith } from '../../support/machine/processes.ts';
 
 /** `server.pl NAME TITLE SIGNAL`: takes the title, records its signals in NAME, and exits on SIGNAL. It detaches if NAME is `daemon`. */
 const files = {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isLinux, isRunning, setsid } from '../../support/processes.ts';
+import { isLinux, isRunning, setsid } from '../../support/machine/processes.ts';
 import { endlessGrace, startHarness } from './start-harness.ts';
 
 const { clusterctl, procfile, startCase } = startHarness();

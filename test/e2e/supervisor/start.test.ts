@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readIfThere } from '../../../src/supervisor/small-files.ts';
-import { recordingWorker } from '../../support/drawn-scripts.ts';
-import { setsid } from '../../support/processes.ts';
+import { recordingWorker } from '../../support/chaos/drawn-scripts.ts';
+import { setsid } from '../../support/machine/processes.ts';
 import { until } from '../../support/until.ts';
 import { endlessGrace, startHarness } from './start-harness.ts';
 

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { recordingWorker } from '../../support/drawn-scripts.ts';
+import { recordingWorker } from '../../support/chaos/drawn-scripts.ts';
 import { until } from '../../support/until.ts';
 import { pressedAgain, workplace } from '../supervisor-harness.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import { isLinux, setsid, stateOf } from '../../support/processes.ts';
+import { isLinux, setsid, stateOf } from '../../support/machine/processes.ts';
 import { project } from '../supervisor-project.ts';
 
 const here = project();

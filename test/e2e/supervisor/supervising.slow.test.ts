@@ -5,8 +5,8 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
-import { bundledEtcd } from '../../support/member.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { bundledEtcd } from '../../support/member/member.ts';
 import { Run, workplace } from '../supervisor-harness.ts';
 
 const place = workplace('SIGTERM', async (run) => {

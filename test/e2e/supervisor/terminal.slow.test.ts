@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
 import { execaSync } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { processesWith } from '../../support/processes.ts';
+import { processesWith } from '../../support/machine/processes.ts';
 import { until } from '../../support/until.ts';
 import { type Installation, install, pressedAgain } from '../supervisor-harness.ts';
 

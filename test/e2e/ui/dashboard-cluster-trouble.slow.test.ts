@@ -1,6 +1,6 @@
 /** What a detached cluster, its commands and a joined dashboard say about an alarm, diverging logs, and a member that cannot start. */
 import { expect, it, onTestFinished } from 'vitest';
-import { TestClient } from '../../support/client.ts';
+import { TestClient } from '../../support/clients/client.ts';
 import { until } from '../../support/until.ts';
 import { detachedCluster } from './detached-cluster.ts';
 

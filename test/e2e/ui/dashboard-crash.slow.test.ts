@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { enterSequence, leaveSequence } from '../../../src/ui/terminal/terminal.ts';
-import { withoutAirPlay } from '../../support/processes.ts';
+import { withoutAirPlay } from '../../support/machine/processes.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
 const bin = fileURLToPath(new URL('../../../bin/clusterctl', import.meta.url));

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { TestClient } from '../../support/client.ts';
-import { run } from '../../support/real-etcd.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import { run } from '../../support/real-etcd/real-etcd.ts';
 import { until } from '../../support/until.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 

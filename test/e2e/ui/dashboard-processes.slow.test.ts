@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
 
 const bin = fileURLToPath(new URL('../../../bin/clusterctl', import.meta.url));

@@ -4,7 +4,7 @@
 
 import { join } from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
-import { cacheHome } from '../../support/cache-home.ts';
+import { cacheHome } from '../../support/machine/cache-home.ts';
 
 export interface TerminalOptions {
   readonly file: string;

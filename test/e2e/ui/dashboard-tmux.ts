@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { afterEach, beforeEach, expect } from 'vitest';
-import { processesWith } from '../../support/processes.ts';
+import { processesWith } from '../../support/machine/processes.ts';
 import { until } from '../../support/until.ts';
 import { environmentIn } from './dashboard-terminal.ts';
 

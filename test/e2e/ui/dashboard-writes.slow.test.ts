@@ -8,7 +8,7 @@ import { isMember, type Member, type Observation } from '../../../src/supervisor
 import { isWhole, leaderIn } from '../../../src/ui/tour/cluster-view.ts';
 import { abilityOf } from '../../../src/ui/view-model/ability.ts';
 import { type ActionBinding, type Choice, intentOf } from '../../../src/ui/view-model/actions.ts';
-import { TestClient } from '../../support/client.ts';
+import { TestClient } from '../../support/clients/client.ts';
 import { until } from '../../support/until.ts';
 import { detachedCluster } from './detached-cluster.ts';
 import { heal, joinRun, type Run } from './joined-run.ts';

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { enterSequence, leaveSequence } from '../../../src/ui/terminal/terminal.ts';
-import { cacheHome } from '../../support/cache-home.ts';
-import { processesWith } from '../../support/processes.ts';
+import { cacheHome } from '../../support/machine/cache-home.ts';
+import { processesWith } from '../../support/machine/processes.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
 const bin = fileURLToPath(new URL('../../../bin/clusterctl', import.meta.url));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
-import { freeClientPort } from '../../support/ports.ts';
+import { freeClientPort } from '../../support/machine/ports.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
 const bin = fileURLToPath(new URL('../../../bin/clusterctl', import.meta.url));

@@ -6,7 +6,7 @@ import { askSupervisor } from '../../../src/supervisor/control/client.ts';
 import { connectDashboard } from '../../../src/supervisor/control/dashboard-client.ts';
 import type { Observation } from '../../../src/supervisor/observe/model.ts';
 import { isWhole } from '../../../src/ui/tour/cluster-view.ts';
-import { faultOf } from '../../support/fault-words.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
 import { until } from '../../support/until.ts';
 
 export interface Run {

@@ -1,6 +1,6 @@
 /** The built tour in a terminal, over its own cluster. test/long/tour.test.ts takes all of its lessons. */
 import { expect, it } from 'vitest';
-import { leaderAmong, TourWalk } from '../../support/tour.ts';
+import { leaderAmong, TourWalk } from '../../support/clusters/tour.ts';
 
 it('teaches on a live cluster, goes back and forth, and leaves nothing behind', async () => {
   await using tour = new TourWalk();

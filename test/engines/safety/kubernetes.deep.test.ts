@@ -3,8 +3,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
-import { importImage } from '../../support/images.ts';
-import { freePorts } from '../../support/ports.ts';
+import { importImage } from '../../support/containers/images.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { exportedShop, faultAndHeal, images, page, webPort } from '../exported-shop.ts';
 
 const shop = exportedShop('kubernetes');

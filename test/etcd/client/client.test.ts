@@ -6,8 +6,8 @@ import { MemberProbe } from '../../../src/etcd/client/member-probe.ts';
 import { getPage, pageBytesMax } from '../../../src/etcd/client/member-socket.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { statusResponse } from '../../../src/etcd/proto/etcdserverpb-maintenance.ts';
-import { fail, grpcServer as startGrpcServer, succeed } from '../../support/grpc-answers.ts';
-import { nobodyListens } from '../../support/nobody.ts';
+import { fail, grpcServer as startGrpcServer, succeed } from '../../support/clients/grpc-answers.ts';
+import { nobodyListens } from '../../support/machine/nobody.ts';
 
 const nobody = await nobodyListens();
 afterAll(() => nobody.remove());

@@ -18,10 +18,10 @@ import { snapshotResponse } from '../../../src/etcd/proto/etcdserverpb-maintenan
 import { clientPreface, FrameDecoder, frameFlag, frameType } from '../../../src/server/http2/frame.ts';
 import { HpackEncoder } from '../../../src/server/http2/hpack-encoder.ts';
 import { dataFrame, frame, settings } from '../../server/http2/raw-peer.ts';
-import { createAuthority } from '../../support/certificates.ts';
-import { type AnsweringServer, answerWith, fail, grpcServer } from '../../support/grpc-answers.ts';
+import { createAuthority } from '../../support/certificates/certificates.ts';
+import { type AnsweringServer, answerWith, fail, grpcServer } from '../../support/clients/grpc-answers.ts';
+import { nobodyListens } from '../../support/machine/nobody.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
-import { nobodyListens } from '../../support/nobody.ts';
 
 const nobody = await nobodyListens();
 afterAll(() => nobody.remove());

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { EtcdClient } from '../../../src/etcd/client/etcd-client.ts';
 import { statusCode } from '../../../src/etcd/grpc/status.ts';
-import { createAuthority } from '../../support/certificates.ts';
-import { answerWith, grpcServer } from '../../support/grpc-answers.ts';
+import { createAuthority } from '../../support/certificates/certificates.ts';
+import { answerWith, grpcServer } from '../../support/clients/grpc-answers.ts';
 
 const emptyMessage = Buffer.alloc(5);
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { etcdctl } from '../../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { checkKeyPair } from '../../../src/etcd/client/key-pair.ts';
-import { createAuthority } from '../../support/certificates.ts';
-import { runTool } from '../../support/tool-host.ts';
+import { createAuthority } from '../../support/certificates/certificates.ts';
+import { runTool } from '../../support/real-etcd/tool-host.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

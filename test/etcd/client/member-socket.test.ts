@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MemberCalls } from '../../../src/etcd/client/member-calls.ts';
 import { getPage } from '../../../src/etcd/client/member-socket.ts';
 import { type MemberEndpoint, plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
-import { type Authority, createAuthority } from '../../support/certificates.ts';
+import { type Authority, createAuthority } from '../../support/certificates/certificates.ts';
 
 let folder: string;
 let authority: Authority;

@@ -12,7 +12,7 @@ import {
   watchRequest,
   watchResponse,
 } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
-import { answerWith, fail, framed, grpcServer } from '../../support/grpc-answers.ts';
+import { answerWith, fail, framed, grpcServer } from '../../support/clients/grpc-answers.ts';
 
 const closers: (() => void)[] = [];
 afterEach(() => {

@@ -21,7 +21,7 @@ import {
   encodePutRequest,
   encodeRangeRequest,
   encodeTxnRequest,
-} from '../../support/kv-requests.ts';
+} from '../../support/member/kv-requests.ts';
 import {
   deleteRangeRequest,
   plain,

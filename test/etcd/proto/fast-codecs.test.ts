@@ -22,7 +22,7 @@ import { bytes as bytesType, int53, message, optional, required, uint32 } from '
 import { decodeTxnRequest } from '../../../src/etcd/proto/txn-request.ts';
 import { recordType } from '../../../src/etcd/proto/walpb.ts';
 import { RecordView } from '../../../src/server/storage/wal/frame.ts';
-import * as requests from '../../support/kv-requests.ts';
+import * as requests from '../../support/member/kv-requests.ts';
 import { arbitraryMessage } from './arbitrary-message.ts';
 
 /** Checks that `rewrite` gives the bytes of the table. It gets these bytes, and the message that they stand for. */

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { finish } from '../../../src/base/async/work.ts';
 import { err, ok } from '../../../src/base/result.ts';
-import { finish } from '../../../src/base/work.ts';
 import { authUserGetRequest } from '../../../src/etcd/proto/etcdserverpb-auth.ts';
 import { putRequest, type TxnRequestMessage, txnRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { messageDepthMax, readJson } from '../../../src/etcd/proto/json.ts';
@@ -10,7 +10,7 @@ import { JsonPrinter, quoteForHtml } from '../../../src/etcd/proto/json-printer.
 import { type JsonText, JsonValues } from '../../../src/etcd/proto/json-values.ts';
 import { methods } from '../../../src/etcd/proto/methods.ts';
 import type { AnyMessageCodec } from '../../../src/etcd/proto/table.ts';
-import { printEncoded } from '../../support/print-encoded.ts';
+import { printEncoded } from '../../support/member/print-encoded.ts';
 import { sweep } from '../../support/sweep.ts';
 import { arbitraryMessage } from './arbitrary-message.ts';
 

@@ -11,7 +11,7 @@ import {
   internalField,
   requestIdOf,
 } from '../../../src/etcd/proto/raft-internal.ts';
-import { encodePutRequest } from '../../support/kv-requests.ts';
+import { encodePutRequest } from '../../support/member/kv-requests.ts';
 import { plain, putRequest, schemaFields } from './kv-arbitrary.ts';
 import { schemas } from './schema.ts';
 

@@ -6,14 +6,14 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import tls from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { invariant } from '../../../src/base/assert.ts';
-import { seededRandom } from '../../../src/base/prng.ts';
 import { CallInterceptor } from '../../../src/faults/calls/interceptor.ts';
 import { CallLedger } from '../../../src/faults/calls/ledger.ts';
 import { OwnPorts } from '../../../src/faults/proxy/own-ports.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
-import { make, named, pairOf } from '../../support/any-certificate.ts';
-import { faultOf } from '../../support/fault-words.ts';
+import { make, named, pairOf } from '../../support/certificates/any-certificate.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
 import { settled, until } from '../../support/until.ts';
 
 const host = '127.0.0.1';

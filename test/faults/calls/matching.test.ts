@@ -1,10 +1,10 @@
 /** Which call a fault hits, with exact control over the chunks of a connection. */
 import { describe, expect, it, vi } from 'vitest';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { invariant } from '../../../src/base/assert.ts';
-import { seededRandom } from '../../../src/base/prng.ts';
 import { CallInterceptor, type Wire } from '../../../src/faults/calls/interceptor.ts';
 import { CallLedger } from '../../../src/faults/calls/ledger.ts';
-import { faultOf } from '../../support/fault-words.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
 
 function connection() {
   const ledger = new CallLedger(seededRandom(1), () => 0);

@@ -1,13 +1,13 @@
 /** A relay that records writes, with sockets or with exact control over the chunks of one connection. */
 import { expect, onTestFinished } from 'vitest';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { invariant } from '../../../src/base/assert.ts';
-import { seededRandom } from '../../../src/base/prng.ts';
 import { CallInterceptor, type Wire } from '../../../src/faults/calls/interceptor.ts';
 import { CallLedger } from '../../../src/faults/calls/ledger.ts';
 import { WriteRecording } from '../../../src/faults/calls/recording.ts';
 import { OwnPorts } from '../../../src/faults/proxy/own-ports.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
-import { faultOf } from '../../support/fault-words.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
 
 export const actionId = 123_456_789;
 const ends = { caller: 'web', server: 'db' };

@@ -12,7 +12,7 @@ import { parseFault } from '../../../src/faults/planning/parse.ts';
 import type { FaultPlan } from '../../../src/faults/planning/plan.ts';
 import { kindOf } from '../../../src/faults/table.ts';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
-import { bundledEtcd, liveMember } from '../../support/participants.ts';
+import { bundledEtcd, liveMember } from '../../support/faults/participants.ts';
 import { until } from '../../support/until.ts';
 
 interface Mutable {

@@ -8,7 +8,7 @@ import type { FaultProcesses } from '../../../src/faults/model/processes.ts';
 import { type FaultTools, success } from '../../../src/faults/model/tools.ts';
 import type { FaultPlan } from '../../../src/faults/planning/plan.ts';
 import { clusterHintOf } from '../../../src/supervisor/etcd/members.ts';
-import { type ServedMember, serveFakeMember } from '../../support/served-member.ts';
+import { type ServedMember, serveFakeMember } from '../../support/member/served-member.ts';
 
 const alarm: FaultPlan = { command: { type: 'alarm', target: 'a', alarm: 'nospace' }, text: '', targets: ['a'] };
 

@@ -1,6 +1,7 @@
 /** Generates file calls from a seed, as Python, and models what is durable after them. */
+
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import type { Random } from '../../../src/base/ports.ts';
-import { seededRandom } from '../../../src/base/prng.ts';
 
 class FileModel {
   content = '';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { choicesOf } from '../../../src/chaos/phases/faults/choices.ts';
 import { planOf } from '../../../src/chaos/phases/faults/plan.ts';
 import { trialWords } from '../../../src/chaos/phases/faults/trial.ts';
@@ -9,7 +9,7 @@ import { faultWords, parseFault } from '../../../src/faults/planning/parse.ts';
 import { type Injection, isInjection } from '../../../src/faults/table.ts';
 import type { Participant } from '../../../src/supervisor/participant.ts';
 import { scenarioOf } from '../../chaos/phases/faults/shop.ts';
-import { liveProcess } from '../../support/participants.ts';
+import { liveProcess } from '../../support/faults/participants.ts';
 
 function store(name: string, path = `/state/${name}`, runtime: NodeJS.Platform = 'linux'): Participant {
   const data = { path, realPath: path, isInStateDir: path.startsWith('/state/') };

@@ -5,7 +5,7 @@ import { ok } from '../../../src/base/result.ts';
 import { adminOrdersSuffix } from '../../../src/etcd/admin-protocol.ts';
 import { AdminBackend } from '../../../src/faults/etcd/admin-backend.ts';
 import type { FaultProcesses, ProcessHandle } from '../../../src/faults/model/processes.ts';
-import { scratchFolder } from '../../support/clusters.ts';
+import { scratchFolder } from '../../support/clusters/clusters.ts';
 
 it('a disk and a clock are healed although a reload has removed their member, which obeys no old order when it returns', async () => {
   const adminSocket = join(scratchFolder(), 'etcd3.sock');

@@ -8,7 +8,7 @@ import { planFaults } from '../../../src/faults/planning/all-target.ts';
 import { parseFault } from '../../../src/faults/planning/parse.ts';
 import { isInjection } from '../../../src/faults/table.ts';
 import { testCaller } from '../../../src/supervisor/participant.ts';
-import { liveMember, liveProcess } from '../../support/participants.ts';
+import { liveMember, liveProcess } from '../../support/faults/participants.ts';
 
 const names = ['etcd1', 'etcd2', 'etcd3'];
 const through = (...servers: string[]) => ({ relay: { servers, used: [] } });

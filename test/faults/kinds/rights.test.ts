@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { clusterHintOf } from '../../../src/supervisor/etcd/members.ts';
-import { type AnsweringServer, answerWith, fail, grpcServer } from '../../support/grpc-answers.ts';
+import { type AnsweringServer, answerWith, fail, grpcServer } from '../../support/clients/grpc-answers.ts';
 import { stepsOf } from './steps-of.ts';
 
 const closers: (() => void)[] = [];

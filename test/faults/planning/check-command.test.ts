@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { checkFaultCommand } from '../../../src/faults/planning/check-command.ts';
 import { faultVerbs } from '../../../src/faults/table.ts';
-import { faultOf } from '../../support/fault-words.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
 
 const extremes = [
   'pause a --for 1ms',

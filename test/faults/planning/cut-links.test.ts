@@ -7,8 +7,8 @@ import { isInjection } from '../../../src/faults/table.ts';
 import type { FaultFacts } from '../../../src/supervisor/observe/model.ts';
 import { RunEvents } from '../../../src/supervisor/observe/run-events.ts';
 import { reachOf } from '../../../src/ui/view-model/roles.ts';
-import { faultOf } from '../../support/fault-words.ts';
-import { liveMember } from '../../support/participants.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
+import { liveMember } from '../../support/faults/participants.ts';
 import { calm } from '../../ui/observations.ts';
 
 /** Returns a fault that is injected at 1000 into three members, of which etcd1 leads. */

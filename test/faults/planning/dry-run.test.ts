@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { possiblePlans, usesRelay } from '../../../src/faults/planning/dry-run.ts';
 import { type Injection, isInjection } from '../../../src/faults/table.ts';
 import { remoteParticipant } from '../../../src/supervisor/participant.ts';
-import { faultOf } from '../../support/fault-words.ts';
-import { bundledEtcd, liveMember, liveProcess } from '../../support/participants.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
+import { bundledEtcd, liveMember, liveProcess } from '../../support/faults/participants.ts';
 
 const names = ['a', 'b', 'c'];
 const web = liveProcess('web');

@@ -5,7 +5,7 @@ import { healthyRun } from '../../../src/faults/planning/dry-run.ts';
 import { parseFault } from '../../../src/faults/planning/parse.ts';
 import { isInjection } from '../../../src/faults/table.ts';
 import { membersOf } from '../../chaos/runner/clusters/fake-cluster.ts';
-import { liveMember, liveProcess } from '../../support/participants.ts';
+import { liveMember, liveProcess } from '../../support/faults/participants.ts';
 
 /** The last member of each cluster leads. */
 const run = healthyRun(

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { shellWords } from '../../../src/base/shell-word.ts';
+import { shellWords } from '../../../src/base/shell/shell-word.ts';
 import { formatMs } from '../../../src/faults/model/words.ts';
 import { checkFaultCommand } from '../../../src/faults/planning/check-command.ts';
 import { flagsOf, formatFault, parseFault } from '../../../src/faults/planning/parse.ts';
 import { verbs } from '../../../src/faults/table.ts';
-import { faultOf } from '../../support/fault-words.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
 
 const words = (line: string) => line.split(' ').filter((word) => word !== '');
 const refused = (line: string) => {

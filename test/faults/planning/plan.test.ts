@@ -5,8 +5,8 @@ import type { LiveParticipant } from '../../../src/faults/model/live-state.ts';
 import { formatFault } from '../../../src/faults/planning/parse.ts';
 import { planFault } from '../../../src/faults/planning/plan.ts';
 import { isInjection } from '../../../src/faults/table.ts';
-import { faultOf } from '../../support/fault-words.ts';
-import { liveProcess, liveMember as member } from '../../support/participants.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
+import { liveProcess, liveMember as member } from '../../support/faults/participants.ts';
 
 const lowest = { below: () => 0 };
 

@@ -4,7 +4,7 @@ import type { LiveParticipant } from '../../../src/faults/model/live-state.ts';
 import { parseFault } from '../../../src/faults/planning/parse.ts';
 import { planFault } from '../../../src/faults/planning/plan.ts';
 import { isInjection } from '../../../src/faults/table.ts';
-import { liveMember, liveProcess } from '../../support/participants.ts';
+import { liveMember, liveProcess } from '../../support/faults/participants.ts';
 
 const members = ['etcd1', 'etcd2'];
 const view = (name: string, servers: string[], more: Partial<LiveParticipant> = {}) =>

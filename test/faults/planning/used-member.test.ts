@@ -6,7 +6,7 @@ import { parseFault } from '../../../src/faults/planning/parse.ts';
 import { planFault } from '../../../src/faults/planning/plan.ts';
 import { type Injection, isInjection } from '../../../src/faults/table.ts';
 import type { EtcdHolding } from '../../../src/supervisor/observe/model.ts';
-import { liveMember, liveProcess } from '../../support/participants.ts';
+import { liveMember, liveProcess } from '../../support/faults/participants.ts';
 
 type Holdings = Readonly<Record<string, readonly EtcdHolding[]>>;
 const names = ['etcd1', 'etcd2', 'etcd3'];

@@ -1,7 +1,7 @@
 /** Stand-ins for members around a fabric in this process. They send what rafthttp sends, when a test says so. */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import type { LinkRule } from '../../../src/faults/model/link-backend.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
 import { type FabricMember, SocksServer } from '../../../src/faults/proxy/socks.ts';

@@ -10,7 +10,7 @@ import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';
 import { OwnPorts } from '../../../src/faults/proxy/own-ports.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
 import type { CallFacts } from '../../../src/supervisor/observe/model.ts';
-import { watchListeners } from '../../support/tap.ts';
+import { watchListeners } from '../../support/faults/tap.ts';
 import { settled, until } from '../../support/until.ts';
 
 const host = '127.0.0.1';

@@ -4,8 +4,8 @@ import { connect, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { TlsPolicies } from '../../../src/faults/calls/tls-policies.ts';
 import { aftermathOf } from '../../../src/faults/model/read-only-calls.ts';
-import { freePorts } from '../../support/ports.ts';
-import { staleRelay } from '../../support/stale-relay.ts';
+import { staleRelay } from '../../support/faults/stale-relay.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { until } from '../../support/until.ts';
 
 const write = '*2\r\n$3\r\ndel\r\n$1\r\na\r\n';

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { noticeText } from '../../../src/base/notice.ts';
+import { noticeText } from '../../../src/base/notices/notice.ts';
 import { ProxyThread } from '../../../src/faults/proxy/thread.ts';
 import { until } from '../../support/until.ts';
 

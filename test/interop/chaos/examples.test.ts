@@ -1,7 +1,7 @@
 /** Some ready-made scenarios on real etcd. test/long/chaos-examples.deep.test.ts has the others, and bundled members. */
 import { join } from 'node:path';
 import { describe, it } from 'vitest';
-import { frequentExamples, passes } from '../../support/chaos-examples.ts';
+import { frequentExamples, passes } from '../../support/chaos/chaos-examples.ts';
 
 const realEtcd = process.env['REAL_ETCD_DIR'];
 

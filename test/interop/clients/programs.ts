@@ -8,7 +8,7 @@ import { homedir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { err, ok, type Result } from '../../../src/base/result.ts';
-import type { Program } from '../../support/client-program.ts';
+import type { Program } from '../../support/clients/client-program.ts';
 
 export interface ClientProgram {
   /** The library, as its users call it. */

@@ -1,11 +1,11 @@
 /** Runs a client program through a bundled proxy before bundled members, and compares what it sees with real etcd. */
 
 import { expect, onTestFinished } from 'vitest';
-import { story } from '../../support/client-program.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { bundledEtcd } from '../../support/member.ts';
-import { startProxy } from '../../support/proxy.ts';
-import { realProgram } from '../../support/real-etcd.ts';
+import { story } from '../../support/clients/client-program.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { bundledEtcd } from '../../support/member/member.ts';
+import { startProxy } from '../../support/member/proxy.ts';
+import { realProgram } from '../../support/real-etcd/real-etcd.ts';
 import { clientPrograms, install } from './programs.ts';
 
 type ProxyKind = 'gateway' | 'grpc-proxy';

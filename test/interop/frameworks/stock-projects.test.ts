@@ -3,8 +3,8 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { freePorts } from '../../support/ports.ts';
-import { UserRuns } from '../../support/user-runs.ts';
+import { UserRuns } from '../../support/faults/user-runs.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 
 const hasPrograms = ['rails', 'bundle', 'puma', 'django-admin', 'redis-server'].every((name) =>
   existsSync(`/usr/bin/${name}`),

@@ -1,6 +1,6 @@
 /** Clients as applications configure them, without a variable. Each writes its name into its server at the default address. */
 import { join } from 'node:path';
-import { shellWord } from '../../../src/base/shell-word.ts';
+import { shellWord } from '../../../src/base/shell/shell-word.ts';
 
 export const pgx = join(process.env['NEWEST_SERVERS_DIR'] ?? '/var/tmp/clusterctl-ci', 'pgx/pgx');
 export const jdbcDriver = '/usr/share/java/postgresql.jar';

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { hasDevelopmentServers, postgresPrograms } from '../../support/development-servers.ts';
+import { hasDevelopmentServers, postgresPrograms } from '../../support/isolation/development-servers.ts';
 import { clientFiles, clientNames, jdbcDriver, pgx } from './client-configurations.ts';
 import { platformsWithoutTap, setUpLab, withoutTap } from './lab.ts';
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { answers } from '../../../src/base/system/bind.ts';
-import { hasDevelopmentServers, postgresPrograms } from '../../support/development-servers.ts';
-import { freePorts } from '../../support/ports.ts';
+import { hasDevelopmentServers, postgresPrograms } from '../../support/isolation/development-servers.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { until } from '../../support/until.ts';
 import { inProject, test } from './test-project.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { execa } from 'execa';
 import { afterAll, beforeAll } from 'vitest';
-import { UserRuns } from '../../support/user-runs.ts';
+import { UserRuns } from '../../support/faults/user-runs.ts';
 
 /** The variables for `inLab` of the platforms without the tap. */
 export const withoutTap = { Linux: { CLUSTERCTL_TAP: 'off' }, macOS: { ON_MAC: '1' } } as const;

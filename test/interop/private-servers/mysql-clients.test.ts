@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { type Flavour, flavours, hasMysqlServers } from '../../support/development-mysql.ts';
+import { type Flavour, flavours, hasMysqlServers } from '../../support/isolation/development-mysql.ts';
 import { mysqlClientFiles, mysqlClientNames } from './client-configurations.ts';
 import { platformsWithoutTap, setUpLab, withoutTap } from './lab.ts';
 

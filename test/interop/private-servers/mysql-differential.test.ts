@@ -11,7 +11,7 @@ import {
   hasMysqlServers,
   mysqlPrograms,
   startMysql,
-} from '../../support/development-mysql.ts';
+} from '../../support/isolation/development-mysql.ts';
 import { until } from '../../support/until.ts';
 import { inProject, test } from './test-project.ts';
 

@@ -3,8 +3,12 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Development, hasDevelopmentServers, startDevelopment } from '../../support/development-servers.ts';
-import { freePorts } from '../../support/ports.ts';
+import {
+  type Development,
+  hasDevelopmentServers,
+  startDevelopment,
+} from '../../support/isolation/development-servers.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { inProject, test } from './test-project.ts';
 
 const greetings = {

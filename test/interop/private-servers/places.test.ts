@@ -1,8 +1,12 @@
 /** Tests of an application beside real servers of this machine. test/engines has the same for containers. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Development, hasDevelopmentServers, startDevelopment } from '../../support/development-servers.ts';
-import { ownDataTable } from '../../support/own-data-table.ts';
-import { UserRuns } from '../../support/user-runs.ts';
+import { UserRuns } from '../../support/faults/user-runs.ts';
+import {
+  type Development,
+  hasDevelopmentServers,
+  startDevelopment,
+} from '../../support/isolation/development-servers.ts';
+import { ownDataTable } from '../../support/isolation/own-data-table.ts';
 
 describe.skipIf(!hasDevelopmentServers)('servers of this user', () => besideServersOf(65_534));
 describe.skipIf(!hasDevelopmentServers)('servers of another user', { tags: 'deep' }, () => besideServersOf(1));

@@ -3,14 +3,14 @@ import { readdirSync } from 'node:fs';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { answers } from '../../../src/base/system/bind.ts';
+import { UserRuns } from '../../support/faults/user-runs.ts';
 import {
   type Development,
   hasDevelopmentServers,
   postgresPrograms,
   startDevelopment,
-} from '../../support/development-servers.ts';
+} from '../../support/isolation/development-servers.ts';
 import { until } from '../../support/until.ts';
-import { UserRuns } from '../../support/user-runs.ts';
 import { inProject, test } from './test-project.ts';
 
 const hba = 'host all trusted all trust\nhost all banned all reject\nhost all all all scram-sha-256';

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
-import { shellWord } from '../../../src/base/shell-word.ts';
-import { postgresPrograms } from '../../support/development-servers.ts';
+import { shellWord } from '../../../src/base/shell/shell-word.ts';
+import { postgresPrograms } from '../../support/isolation/development-servers.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

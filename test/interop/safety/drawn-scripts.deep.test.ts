@@ -1,7 +1,7 @@
 /** Compares stops with the plain way. PROPERTY_SEED draws other scripts. */
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'vitest';
-import { expectNoLostCleanUp } from '../../support/drawn-scripts.ts';
+import { expectNoLostCleanUp } from '../../support/chaos/drawn-scripts.ts';
 import { seeds } from '../../support/sweep.ts';
 
 const firstSeed = Number(process.env['PROPERTY_SEED'] ?? 0);

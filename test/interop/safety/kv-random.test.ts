@@ -4,8 +4,8 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import type { Random } from '../../../src/base/ports.ts';
-import { seededRandom } from '../../../src/base/prng.ts';
 import type { Result } from '../../../src/base/result.ts';
 import type { RpcError } from '../../../src/etcd/grpc/status.ts';
 import type {
@@ -27,13 +27,13 @@ import { keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from '../../../src/server/apply/check-request.ts';
 import { applyCompaction, applyPut } from '../../../src/server/apply/kv.ts';
 import { revisionErrors } from '../../../src/server/apply/range.ts';
-import type { Outcome } from '../../support/client.ts';
-import { clientOf } from '../../support/clusters.ts';
-import { databaseOf } from '../../support/database.ts';
-import { applyDeleteRange, applyRange, applyTxn } from '../../support/kv-at-once.ts';
-import { TestMember } from '../../support/member.ts';
-import { finishCompactions, memoryStore } from '../../support/memory-store.ts';
-import { realProgram } from '../../support/real-etcd.ts';
+import type { Outcome } from '../../support/clients/client.ts';
+import { clientOf } from '../../support/clusters/clusters.ts';
+import { databaseOf } from '../../support/member/database.ts';
+import { applyDeleteRange, applyRange, applyTxn } from '../../support/member/kv-at-once.ts';
+import { TestMember } from '../../support/member/member.ts';
+import { finishCompactions, memoryStore } from '../../support/member/memory-store.ts';
+import { realProgram } from '../../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd');
 const skipped = realEtcd === null ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';

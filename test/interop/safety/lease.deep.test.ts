@@ -1,14 +1,14 @@
 /** Leases among bundled and real members, and with real etcdctl, whichever member leads and whichever is asked. */
 import type { Member } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { memberOf } from '../../support/clusters.ts';
-import { LeaseLoad, ttl } from '../../support/lease-load.ts';
-import { grant, keysUnder, leasesOf, lifeOf, putLeased, renew, revoke } from '../../support/leases.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { bundledEtcd, TestMember } from '../../support/member.ts';
-import { debianEtcd, debianEtcdctl, realProgram, run } from '../../support/real-etcd.ts';
+import { LeaseLoad, ttl } from '../../support/clients/lease-load.ts';
+import { grant, keysUnder, leasesOf, lifeOf, putLeased, renew, revoke } from '../../support/clients/leases.ts';
+import { hashesOf } from '../../support/clients/write-load.ts';
+import { memberOf } from '../../support/clusters/clusters.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { bundledEtcd, TestMember } from '../../support/member/member.ts';
+import { debianEtcd, debianEtcdctl, realProgram, run } from '../../support/real-etcd/real-etcd.ts';
 import { until } from '../../support/until.ts';
-import { hashesOf } from '../../support/write-load.ts';
 
 const realEtcd = realProgram('etcd');
 const skipped = realEtcd === null ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';

@@ -1,9 +1,9 @@
 /** A running cluster of real etcd is changed to bundled members, one data directory at a time, and back again, while clients write. */
 
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { realProgram } from '../../support/real-etcd.ts';
-import { hashesOf, WriteLoad } from '../../support/write-load.ts';
+import { hashesOf, WriteLoad } from '../../support/clients/write-load.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
+import { realProgram } from '../../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd') ?? '';
 const skipped = realEtcd === '' ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { FaultRun } from '../../support/fault-run.ts';
-import { whyNoTap } from '../../support/tap.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
 import { until } from '../../support/until.ts';
 import { hasServers, password, python, startPostgres, startRedis } from './servers.ts';
 

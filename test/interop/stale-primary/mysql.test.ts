@@ -2,14 +2,14 @@
 import { execa } from 'execa';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { staleRelay } from '../../support/faults/stale-relay.ts';
 import {
   clientOf,
   type DevelopmentMysql,
   flavours,
   hasMysqlServers,
   startMysql,
-} from '../../support/development-mysql.ts';
-import { staleRelay } from '../../support/stale-relay.ts';
+} from '../../support/isolation/development-mysql.ts';
 import { until } from '../../support/until.ts';
 
 const insert = "insert into orders (note) values ('a')";

@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { isRefusedByReplica } from '../../../src/faults/protocols/redis/replica-commands.ts';
 import { bulkString, RespReader, type RespValue } from '../../../src/faults/protocols/redis/resp.ts';
-import { staleRelay } from '../../support/stale-relay.ts';
+import { staleRelay } from '../../support/faults/stale-relay.ts';
 import { until } from '../../support/until.ts';
 import {
   debianPostgres,

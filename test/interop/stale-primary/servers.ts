@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { invariant } from '../../../src/base/assert.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 import { until } from '../../support/until.ts';
 
 export interface ServerPair {

@@ -4,10 +4,10 @@
  */
 
 import { afterEach, describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
-import { LeaseLoad } from '../../support/lease-load.ts';
-import { startCluster } from '../../support/lenient-cluster.ts';
-import { hashesOf, WriteLoad } from '../../support/write-load.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
+import { LeaseLoad } from '../../support/clients/lease-load.ts';
+import { hashesOf, WriteLoad } from '../../support/clients/write-load.ts';
+import { startCluster } from '../../support/clusters/lenient-cluster.ts';
 
 const seed = Number(process.env['DURABILITY_SEED'] ?? 20_261_122);
 const kills = Number(process.env['DURABILITY_KILLS'] ?? 200);

@@ -3,10 +3,10 @@
  * ends too early, everything heals, and the members agree. The seed and the seconds can be given.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
-import { FaultRun } from '../../support/fault-run.ts';
-import { LeaseLoad } from '../../support/lease-load.ts';
-import { hashesOf, WriteLoad } from '../../support/write-load.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
+import { LeaseLoad } from '../../support/clients/lease-load.ts';
+import { hashesOf, WriteLoad } from '../../support/clients/write-load.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
 
 const seed = Number(process.env['FAULT_SEED'] ?? 7);
 const seconds = Number(process.env['FAULT_SECONDS'] ?? 40);

@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { finish } from '../../../src/base/work.ts';
+import { finish } from '../../../src/base/async/work.ts';
 import { ProtoError } from '../../../src/etcd/proto/codec.ts';
 import { readJson } from '../../../src/etcd/proto/json.ts';
 import { JsonValues } from '../../../src/etcd/proto/json-values.ts';
@@ -18,7 +18,7 @@ import { isWellFormedRequest } from '../../../src/server/http2/request-check.ts'
 import { revokedSerials } from '../../../src/server/tls/revocation-list.ts';
 import { startPort } from '../../server/http2/port.ts';
 import { frame, RawPeer, requestFields, settings } from '../../server/http2/raw-peer.ts';
-import { printEncoded } from '../../support/print-encoded.ts';
+import { printEncoded } from '../../support/member/print-encoded.ts';
 
 const numRuns = Number(process.env['FUZZ_RUNS'] ?? 10_000);
 const seed = Number(process.env['FUZZ_SEED'] ?? 20_261_219);

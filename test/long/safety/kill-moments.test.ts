@@ -1,9 +1,9 @@
 /** Kills real processes at moments at which members could lose what they had promised. */
 import type { ClusterOptions } from 'clusterctl';
 import { afterEach, expect, it } from 'vitest';
-import { type Outcome, TestClient } from '../../support/client.ts';
-import { FaultRun } from '../../support/fault-run.ts';
-import { hashesOf, WriteLoad } from '../../support/write-load.ts';
+import { type Outcome, TestClient } from '../../support/clients/client.ts';
+import { hashesOf, WriteLoad } from '../../support/clients/write-load.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
 
 const rounds = Number(process.env['SAFETY_ROUNDS'] ?? 6);
 

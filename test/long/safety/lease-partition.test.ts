@@ -3,8 +3,8 @@
  * lease before its full time has passed since the last renewal that the old leader acknowledged.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { TestClient } from '../../support/client.ts';
-import { FaultRun } from '../../support/fault-run.ts';
+import { TestClient } from '../../support/clients/client.ts';
+import { FaultRun } from '../../support/faults/fault-run.ts';
 
 const ttlSeconds = 3;
 

@@ -8,9 +8,9 @@ import { causesOf } from '../../../src/chaos/evidence/causes.ts';
 import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
 import type { Exploration } from '../../../src/chaos/search/result.ts';
 import { notReached } from '../../../src/chaos/search/summary.ts';
-import { endsAsDocumented, needsNats, unprivilegedProject } from '../../support/other-clusters.ts';
-import { realProgram } from '../../support/real-etcd.ts';
-import { whyNoTap } from '../../support/tap.ts';
+import { endsAsDocumented, needsNats, unprivilegedProject } from '../../support/clusters/other-clusters.ts';
+import { whyNoTap } from '../../support/faults/tap.ts';
+import { realProgram } from '../../support/real-etcd/real-etcd.ts';
 
 const realEtcd = realProgram('etcd');
 const whyNot = whyNoTap ?? (realEtcd === null ? ' (skipped: set REAL_ETCD_DIR)' : '');

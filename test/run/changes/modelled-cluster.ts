@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pause } from '../../../src/base/pause.ts';
+import { pause } from '../../../src/base/async/pause.ts';
 import { err, ok, type Result } from '../../../src/base/result.ts';
 import type { EtcdClient } from '../../../src/etcd/client/etcd-client.ts';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';

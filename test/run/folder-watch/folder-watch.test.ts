@@ -17,7 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { Notice } from '../../../src/base/notice.ts';
+import type { Notice } from '../../../src/base/notices/notice.ts';
 import { system } from '../../../src/base/system/system.ts';
 import { FolderWatch } from '../../../src/run/folder-watch/folder-watch.ts';
 import { askDevelopment } from '../../../src/run/isolation/servers/development.ts';
@@ -29,7 +29,7 @@ import { loadOrCreateCluster } from '../../../src/supervisor/etcd/cluster-state.
 import { ClusterStore, readClusters } from '../../../src/supervisor/etcd/clusters-file.ts';
 import type { SupervisedProcess } from '../../../src/supervisor/process/process.ts';
 import { installShims, renewShims } from '../../../src/supervisor/process/shims.ts';
-import { needsGit } from '../../support/git.ts';
+import { needsGit } from '../../support/machine/git.ts';
 import { until } from '../../support/until.ts';
 
 const cwd = process.cwd();

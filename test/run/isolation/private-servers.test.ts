@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
-import { isQualifier, noticeText } from '../../../src/base/notice.ts';
-import { qualifierLine } from '../../../src/base/qualifier.ts';
+import { isQualifier, noticeText } from '../../../src/base/notices/notice.ts';
+import { qualifierLine } from '../../../src/base/notices/qualifier.ts';
 import { answers } from '../../../src/base/system/bind.ts';
 import { system } from '../../../src/base/system/system.ts';
 import { headlessOptions } from '../../../src/run/headless.ts';
@@ -19,7 +19,7 @@ import type { RunOptions } from '../../../src/run/options.ts';
 import { planRun } from '../../../src/run/project/plan.ts';
 import { unrelayedCaller } from '../../../src/supervisor/participant.ts';
 import type { SupervisedProcess } from '../../../src/supervisor/process/process.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 
 afterEach(() => {
   vi.unstubAllEnvs();

@@ -22,11 +22,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { EnvironmentVariables } from '../../../src/base/environment-variables.ts';
-import { type Notice, noticeText } from '../../../src/base/notice.ts';
+import { type Notice, noticeText } from '../../../src/base/notices/notice.ts';
+import type { EnvironmentVariables } from '../../../src/base/shell/environment-variables.ts';
 import { runOptionsOf } from '../../../src/chaos/runner/options/run-options.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
-import { runOptions } from '../../../src/cli/run-options.ts';
+import { runOptions } from '../../../src/cli/project/run-options.ts';
 import { headlessOptions, noOutput } from '../../../src/run/headless.ts';
 import { followingEndpoints } from '../../../src/run/isolation/routing/etcdctl-env.ts';
 import { defaultEndpointsOf } from '../../../src/run/isolation/routing/run-addresses.ts';
@@ -38,7 +38,7 @@ import { planRun } from '../../../src/run/project/plan.ts';
 import { portOptions } from '../../../src/run/project/planned-specs.ts';
 import type { Run } from '../../../src/run/run.ts';
 import type { ProcessSpec } from '../../../src/supervisor/process/spec.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 
 type Files = Readonly<Record<string, string>>;
 

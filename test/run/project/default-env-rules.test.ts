@@ -2,7 +2,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: env files have this syntax.
 import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { noticeText } from '../../../src/base/notice.ts';
+import { noticeText } from '../../../src/base/notices/notice.ts';
 import type { RunOptions } from '../../../src/run/options.ts';
 import { unsetVariables } from '../../../src/run/processes/unset-variables.ts';
 import { unusedLineWarnings } from '../../../src/run/project/read-env.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
-import type { Notice } from '../../../src/base/notice.ts';
+import type { Notice } from '../../../src/base/notices/notice.ts';
 import { defaultOptions, type RunOptions } from '../../../src/run/options.ts';
 import type { RunPlan } from '../../../src/run/project/plan.ts';
 import { planRun } from '../../../src/run/project/plan.ts';

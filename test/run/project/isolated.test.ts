@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { defaultOptions } from '../../../src/run/options.ts';
 import { isolatedData, isolatedRun } from '../../../src/run/project/isolated.ts';
 import { releasePort } from '../../../src/supervisor/ports/claims.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freePorts } from '../../support/machine/ports.ts';
 
 it.each([
   ['etcd --name infra1', { ETCD_WAL_DIR: 'shared' }, { ETCD_DATA_DIR: '/own', ETCD_WAL_DIR: 'meant' }],

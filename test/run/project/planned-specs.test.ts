@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { noticeText } from '../../../src/base/notice.ts';
+import { noticeText } from '../../../src/base/notices/notice.ts';
 import { headlessOptions } from '../../../src/run/headless.ts';
 import { defaultOptions, type RunOptions } from '../../../src/run/options.ts';
 import { alsoRunning, basePortIn, planAll } from '../../../src/run/project/planned-specs.ts';

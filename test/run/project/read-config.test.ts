@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { type Notice, noticeText } from '../../../src/base/notice.ts';
+import { type Notice, noticeText } from '../../../src/base/notices/notice.ts';
 import { type Reader, readConfig } from '../../../src/run/project/read-config.ts';
 import type { KnownProcesses } from '../../../src/supervisor/config/parse.ts';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import type { AdminLinkRule } from '../../../src/etcd/admin-protocol.ts';
 import { type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { LinkFaults, linkRulesMax, parsePeers, probeMessage } from '../../../src/server/admin/link-faults.ts';

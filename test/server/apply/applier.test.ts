@@ -19,14 +19,14 @@ import {
   txnCostBytes,
 } from '../../../src/server/apply/quota.ts';
 import type { FeatureGate } from '../../../src/server/config/feature-gates.ts';
-import { AppliedState, alarm, confChange, request, stateConfig } from '../../support/applied-state.ts';
+import { AppliedState, alarm, confChange, request, stateConfig } from '../../support/member/applied-state.ts';
 import {
   encodeCompactionRequest,
   encodeDeleteRangeRequest,
   encodePutRequest,
   encodeTxnRequest,
-} from '../../support/kv-requests.ts';
-import { MemoryBackend } from '../../support/memory-backend.ts';
+} from '../../support/member/kv-requests.ts';
+import { MemoryBackend } from '../../support/member/memory-backend.ts';
 
 const bytes = (text: string) => Buffer.from(text);
 const putRequest = (key: string, value = 'v') => tables.putRequest.create({ key: bytes(key), value: bytes(value) });

@@ -19,14 +19,14 @@ import { leaseGrantRequest, leaseRevokeRequest } from '../../../src/etcd/proto/e
 import { type AuthInfo, internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { entryType } from '../../../src/etcd/proto/raftpb.ts';
 import { permissionType } from '../../../src/server/auth/permissions.ts';
-import { AppliedState, request } from '../../support/applied-state.ts';
+import { AppliedState, request } from '../../support/member/applied-state.ts';
 import {
   encodeDeleteRangeRequest,
   encodePutRequest,
   encodeRangeRequest,
   encodeTxnRequest,
-} from '../../support/kv-requests.ts';
-import { MemoryBackend } from '../../support/memory-backend.ts';
+} from '../../support/member/kv-requests.ts';
+import { MemoryBackend } from '../../support/member/memory-backend.ts';
 
 const noBytes = Buffer.alloc(0);
 const bytes = (text: string) => Buffer.from(text);

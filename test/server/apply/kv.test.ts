@@ -12,8 +12,8 @@ import { putRequest, rangeRequest } from '../../../src/etcd/proto/etcdserverpb-k
 import { keyOf, keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import { applyCompaction, applyPut, isReadOnly, isSerializable } from '../../../src/server/apply/kv.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
-import { applyDeleteRange, applyRange, applyTxn } from '../../support/kv-at-once.ts';
-import { memoryStore } from '../../support/memory-store.ts';
+import { applyDeleteRange, applyRange, applyTxn } from '../../support/member/kv-at-once.ts';
+import { memoryStore } from '../../support/member/memory-store.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 const text = (value: Uint8Array): string => Buffer.from(value).toString('latin1');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
-import { finish, type Work } from '../../../src/base/work.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
+import { finish, type Work } from '../../../src/base/async/work.ts';
 import type { RangeRequest, RangeResponse, TxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import {
   encodeHeaderIds,
@@ -13,7 +13,7 @@ import { applyTxn } from '../../../src/server/apply/kv.ts';
 import { readMany } from '../../../src/server/apply/long-range.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
 import { readRange } from '../../simulator/checks/read-range.ts';
-import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/memory-store.ts';
+import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/member/memory-store.ts';
 
 const open = Uint8Array.of(0);
 const all = rangeRequest.create({ key: open, rangeEnd: open });

@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { finish } from '../../../src/base/work.ts';
+import { finish } from '../../../src/base/async/work.ts';
 import type { RangeRequest, RangeResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { releases } from '../../../src/etcd/releases.ts';
 import { RangeChunks } from '../../../src/server/apply/range-chunks.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
 import { readRange } from '../../simulator/checks/read-range.ts';
-import { memoryStore } from '../../support/memory-store.ts';
+import { memoryStore } from '../../support/member/memory-store.ts';
 
 const keyOf = (at: number) => Buffer.from(`a${String(at).padStart(5, '0')}`);
 

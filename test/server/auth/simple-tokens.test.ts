@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { SimpleTokens } from '../../../src/server/auth/simple-tokens.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 

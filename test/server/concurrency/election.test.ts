@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LeaderKey } from '../../../src/etcd/proto/v3electionpb.ts';
 import { campaign, leaderOf, observe, proclaim, resign } from '../../../src/server/concurrency/election.ts';
 import type { EtcdApi } from '../../../src/server/concurrency/etcd-api.ts';
-import { type LocalEtcd, settled, startLocalEtcd } from '../../support/local-etcd.ts';
+import { type LocalEtcd, settled, startLocalEtcd } from '../../support/member/local-etcd.ts';
 
 let etcd: LocalEtcd;
 let api: EtcdApi;

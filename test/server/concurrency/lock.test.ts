@@ -5,7 +5,7 @@ import type { Result } from '../../../src/base/result.ts';
 import type { TxnRequestMessage } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import type { ApiError, EtcdApi, KvWatch } from '../../../src/server/concurrency/etcd-api.ts';
 import { type HeldLock, lock } from '../../../src/server/concurrency/lock.ts';
-import { type LocalEtcd, settled, startLocalEtcd } from '../../support/local-etcd.ts';
+import { type LocalEtcd, settled, startLocalEtcd } from '../../support/member/local-etcd.ts';
 
 let etcd: LocalEtcd;
 let api: EtcdApi;

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { campaign } from '../../../src/server/concurrency/election.ts';
 import type { EtcdApi } from '../../../src/server/concurrency/etcd-api.ts';
 import { lock } from '../../../src/server/concurrency/lock.ts';
-import { type LocalEtcd, settled, startLocalEtcd } from '../../support/local-etcd.ts';
+import { type LocalEtcd, settled, startLocalEtcd } from '../../support/member/local-etcd.ts';
 import { sweep } from '../../support/sweep.ts';
 
 let etcd: LocalEtcd;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { Duration } from '../../../src/base/duration.ts';
+import { Duration } from '../../../src/base/text/duration.ts';
 import { defaultRelease } from '../../../src/etcd/releases.ts';
 import { type ParsedCommand, parseCommand } from '../../../src/server/config/command.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';

@@ -1,6 +1,6 @@
 /** Everything that sees a client's bytes, behind a connection in memory. The handlers do a member's work on a request, but have no log. */
 import { Duplex } from 'node:stream';
-import { finish } from '../../../src/base/work.ts';
+import { finish } from '../../../src/base/async/work.ts';
 import { ProtoError } from '../../../src/etcd/proto/codec.ts';
 import { memberAddRequest } from '../../../src/etcd/proto/etcdserverpb-cluster.ts';
 import { encodeTxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
@@ -14,7 +14,7 @@ import { answerClient } from '../../../src/server/gateway/http.ts';
 import { http1Pages } from '../../../src/server/gateway/http1-exchange.ts';
 import { createClientPort } from '../../../src/server/grpc/client-port.ts';
 import { GrpcServer } from '../../../src/server/grpc/server.ts';
-import { memoryStore } from '../../support/memory-store.ts';
+import { memoryStore } from '../../support/member/memory-store.ts';
 import { options } from '../gateway/page-options.ts';
 
 const nothing = new Uint8Array(0);

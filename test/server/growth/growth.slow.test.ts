@@ -1,7 +1,7 @@
 /** No input makes the member work more than its size warrants, and none keeps others waiting. Work is counted, not timed. */
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { seeds } from '../../support/sweep.ts';
 import type { receive } from './client-side.ts';
 import { crowded, type Input, patterned, sliced, whole } from './inputs.ts';

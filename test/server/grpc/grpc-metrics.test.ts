@@ -5,9 +5,9 @@ import { registerLease } from '../../../src/server/grpc/services/lease.ts';
 import { frameType } from '../../../src/server/http2/frame.ts';
 import { measureGrpc } from '../../../src/server/metric-hooks.ts';
 import { createMetrics } from '../../../src/server/metrics/scrape.ts';
-import { TestClient } from '../../support/client.ts';
-import { FakeMember } from '../../support/fake-member.ts';
+import { TestClient } from '../../support/clients/client.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
+import { FakeMember } from '../../support/member/fake-member.ts';
 import { startPort } from '../http2/port.ts';
 import { dataFrame, frame, RawPeer, requestFields, word } from '../http2/raw-peer.ts';
 

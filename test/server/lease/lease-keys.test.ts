@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { finish } from '../../../src/base/work.ts';
+import { finish } from '../../../src/base/async/work.ts';
 import { LeaseKeys } from '../../../src/server/lease/lease-keys.ts';
 
 /** Makes keys with common prefixes, keys that are kept outside the pages, and keys with all kinds of bytes. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { finish } from '../../../src/base/work.ts';
+import { finish } from '../../../src/base/async/work.ts';
 import { Lessor } from '../../../src/server/lease/lessor.ts';
-import { memoryStore } from '../../support/memory-store.ts';
+import { memoryStore } from '../../support/member/memory-store.ts';
 
 function keysRevoked(lessor: Lessor, id: bigint): string[] {
   const keys: string[] = [];

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { finish, type Work } from '../../../src/base/work.ts';
+import { finish, type Work } from '../../../src/base/async/work.ts';
 import { checkpointIntervalMs, PrimaryLessor, revocationsPerSecond } from '../../../src/server/lease/primary.ts';
 
 const retryMs = 7_000;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { Duration } from '../../../src/base/duration.ts';
+import { Duration } from '../../../src/base/text/duration.ts';
 import { encodeRecord, errorText, timestamp } from '../../../src/server/log/encode.ts';
 import { createLogger, messagesMax, Sampler } from '../../../src/server/log/logger.ts';
 import type { Level, LogFields, LogFormat } from '../../../src/server/log/record.ts';

@@ -1,10 +1,10 @@
 /** --bootstrap-defrag-threshold-megabytes. */
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import type { OpenedMember } from '../../../src/server/member/opened-member.ts';
 import { putPair } from '../../../src/server/storage/schema/pairs.ts';
 import { SimDisk } from '../../simulator/world/disk.ts';
-import { layOutMember, openSim, simCluster, simConfig } from '../../support/sim-member.ts';
+import { layOutMember, openSim, simCluster, simConfig } from '../../support/member/sim-member.ts';
 
 const megabyte = 1024 * 1024;
 

@@ -3,11 +3,11 @@
  * database for which bbolt's format has no checksum, because the member keeps its own checksums beside the database.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { BoltDb } from '../../../src/server/storage/bolt/db.ts';
 import { parsePage } from '../../../src/server/storage/bolt/page.ts';
 import { SimDisk } from '../../simulator/world/disk.ts';
-import { layOutMember, openSim } from '../../support/sim-member.ts';
+import { layOutMember, openSim } from '../../support/member/sim-member.ts';
 import { followAndCrash, makeWorld, type World } from './snapshot-crash-workload.ts';
 
 const folders = ['/data/member', '/data/member/snap', '/data/member/wal'];

@@ -1,9 +1,9 @@
 /** Power fails, or the process is killed, at any moment of a lone member's first start. */
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';
 import { SimDisk } from '../../simulator/world/disk.ts';
-import { SimMember, simConfig } from '../../support/sim-member.ts';
+import { SimMember, simConfig } from '../../support/member/sim-member.ts';
 
 const url = 'http://127.0.0.1:7001';
 

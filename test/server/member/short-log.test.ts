@@ -1,7 +1,7 @@
 /** A leader sends a follower a database that has more entries than the snapshot that it names. */
 
 import { beforeAll, describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { putRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import {
@@ -22,8 +22,8 @@ import { putMember } from '../../../src/server/storage/schema/cluster.ts';
 import { saveSnapshotFile } from '../../../src/server/storage/snapshot/snapshot-files.ts';
 import { Wal } from '../../../src/server/storage/wal/wal.ts';
 import { SimDisk } from '../../simulator/world/disk.ts';
-import { request } from '../../support/applied-state.ts';
-import { encodePutRequest } from '../../support/kv-requests.ts';
+import { request } from '../../support/member/applied-state.ts';
+import { encodePutRequest } from '../../support/member/kv-requests.ts';
 import {
   layOutMember,
   leaderTerm,
@@ -32,7 +32,7 @@ import {
   SimMember,
   simCluster,
   simConfig,
-} from '../../support/sim-member.ts';
+} from '../../support/member/sim-member.ts';
 
 const lastIndex = 60;
 /**

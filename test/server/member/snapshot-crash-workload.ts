@@ -3,7 +3,7 @@
  * wrong with the state that a restart finds.
  */
 
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { putRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type ConfState, type Entry, emptyConfState, type Snapshot } from '../../../src/etcd/proto/raftpb.ts';
@@ -12,11 +12,22 @@ import { encodeV2Store } from '../../../src/server/cluster/v2-store.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';
 import { BoltDb } from '../../../src/server/storage/bolt/db.ts';
 import { SimDisk, type SimDiskOptions } from '../../simulator/world/disk.ts';
-import { AppliedState, request } from '../../support/applied-state.ts';
-import { check } from '../../support/bolt-check.ts';
-import { encodeCompactionRequest, encodeDeleteRangeRequest, encodePutRequest } from '../../support/kv-requests.ts';
-import { MemoryBackend } from '../../support/memory-backend.ts';
-import { layOutMember, leaderTerm, openSim, SimMember, simCluster, simConfig } from '../../support/sim-member.ts';
+import { AppliedState, request } from '../../support/member/applied-state.ts';
+import { check } from '../../support/member/bolt-check.ts';
+import {
+  encodeCompactionRequest,
+  encodeDeleteRangeRequest,
+  encodePutRequest,
+} from '../../support/member/kv-requests.ts';
+import { MemoryBackend } from '../../support/member/memory-backend.ts';
+import {
+  layOutMember,
+  leaderTerm,
+  openSim,
+  SimMember,
+  simCluster,
+  simConfig,
+} from '../../support/member/sim-member.ts';
 
 const lastIndex = 90;
 /**

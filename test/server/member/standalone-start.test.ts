@@ -1,7 +1,7 @@
 /** --force-new-cluster with a database that is ahead of the entries that the log knows to be committed, and on a learner. */
 
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { putRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type ConfChange, confChangeType, type Entry, entryType } from '../../../src/etcd/proto/raftpb.ts';
@@ -9,9 +9,16 @@ import { confChange } from '../../../src/etcd/proto/raftpb-tables.ts';
 import type { NewCluster } from '../../../src/server/cluster/bootstrap.ts';
 import { type MemberRecord, memberJson } from '../../../src/server/cluster/member.ts';
 import { SimDisk } from '../../simulator/world/disk.ts';
-import { request } from '../../support/applied-state.ts';
-import { encodePutRequest } from '../../support/kv-requests.ts';
-import { layOutMember, leaderTerm, openSim, SimMember, simCluster, simConfig } from '../../support/sim-member.ts';
+import { request } from '../../support/member/applied-state.ts';
+import { encodePutRequest } from '../../support/member/kv-requests.ts';
+import {
+  layOutMember,
+  leaderTerm,
+  openSim,
+  SimMember,
+  simCluster,
+  simConfig,
+} from '../../support/member/sim-member.ts';
 
 it('keeps what the database holds, and is alone after it', async () => {
   const cluster = await simCluster();

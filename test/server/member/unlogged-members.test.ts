@@ -3,7 +3,7 @@
  * restores and kills.
  */
 import { beforeEach, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { confChangeType, type Entry, emptyConfState, entryType } from '../../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../../src/etcd/proto/raftpb-tables.ts';
 import type { NewCluster } from '../../../src/server/cluster/bootstrap.ts';
@@ -14,7 +14,14 @@ import type { EtcdConfig } from '../../../src/server/config/config.ts';
 import type { Backend } from '../../../src/server/storage/backend/backend.ts';
 import { forgetMember, putMember } from '../../../src/server/storage/schema/cluster.ts';
 import { SimDisk } from '../../simulator/world/disk.ts';
-import { layOutMember, leaderTerm, openSim, SimMember, simCluster, simConfig } from '../../support/sim-member.ts';
+import {
+  layOutMember,
+  leaderTerm,
+  openSim,
+  SimMember,
+  simCluster,
+  simConfig,
+} from '../../support/member/sim-member.ts';
 
 const fourth = { id: 0x77n, name: '', peerUrls: ['http://127.0.0.1:7004'], clientUrls: [], isLearner: false };
 

@@ -2,7 +2,7 @@
  * The store as its documentation defines it, without any regard for speed. Its history is a list from which nothing is ever removed, and
  * every answer is computed from the whole list.
  */
-import { crc32c } from '../../../src/base/crc32c.ts';
+import { crc32c } from '../../../src/base/algorithms/crc32c.ts';
 import { err, ok, type Result } from '../../../src/base/result.ts';
 import { encodeKeyValue, type KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
 

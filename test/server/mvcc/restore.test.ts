@@ -4,7 +4,7 @@ import { RowMemo } from '../../../src/server/mvcc/row-memo.ts';
 import { KvStore } from '../../../src/server/mvcc/store.ts';
 import type { LeaseBook } from '../../../src/server/mvcc/store-types.ts';
 import { putScheduledCompaction } from '../../../src/server/storage/schema/meta.ts';
-import { MemoryBackend } from '../../support/memory-backend.ts';
+import { MemoryBackend } from '../../support/member/memory-backend.ts';
 
 const bytesOf = (text: string) => Buffer.from(text);
 

@@ -4,7 +4,7 @@ import { type KeyValue, keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import { KeyIndex } from '../../../src/server/mvcc/key-index.ts';
 import { RevisionList } from '../../../src/server/mvcc/revision-list.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
-import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/memory-store.ts';
+import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/member/memory-store.ts';
 import { sweep } from '../../support/sweep.ts';
 import { bytesOf, ModelStore, textOf } from './model-store.ts';
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
 import { SocksServer } from '../../../src/faults/proxy/socks.ts';
 import { PlainPeerAgent, proxyFor } from '../../../src/server/peer/agent.ts';

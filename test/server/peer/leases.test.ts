@@ -9,8 +9,8 @@ import { answerRenewal, answerRenewals, answerTimeToLive } from '../../../src/se
 import { internalLeasesPath, leasesPath, PeerLeases } from '../../../src/server/peer/questions/leases.ts';
 import { renewalsPath } from '../../../src/server/peer/questions/renewal-batches.ts';
 import { Requester } from '../../../src/server/peer/requester.ts';
-import { LeaseBench } from '../../support/lease-bench.ts';
-import { nobodyListens } from '../../support/nobody.ts';
+import { nobodyListens } from '../../support/machine/nobody.ts';
+import { LeaseBench } from '../../support/member/lease-bench.ts';
 
 const nobody = await nobodyListens();
 afterAll(() => nobody.remove());

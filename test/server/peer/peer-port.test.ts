@@ -5,8 +5,8 @@ import { messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { encodeMessage } from '../../../src/etcd/proto/raftpb-message.ts';
 import { requestSilenceMs } from '../../../src/server/peer/limits.ts';
 import { createPeerPort } from '../../../src/server/peer/peer-port.ts';
+import { nobodyListens } from '../../support/machine/nobody.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
-import { nobodyListens } from '../../support/nobody.ts';
 import { until } from '../../support/until.ts';
 import { ask, closeAll, startMember, type TestMember, testClusterId } from './harness.ts';
 

@@ -2,7 +2,7 @@
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type Caller, RevocableCaller } from '../../../src/base/caller.ts';
+import { type Caller, RevocableCaller } from '../../../src/base/async/caller.ts';
 import { nodeClock } from '../../../src/base/node-ports.ts';
 import { err, ok } from '../../../src/base/result.ts';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
@@ -13,7 +13,7 @@ import { Promotions } from '../../../src/server/member/consensus/promotions.ts';
 import { answerPromotion, promoteAt } from '../../../src/server/peer/questions/promotion.ts';
 import { Requester } from '../../../src/server/peer/requester.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
-import { MemoryBackend } from '../../support/memory-backend.ts';
+import { MemoryBackend } from '../../support/member/memory-backend.ts';
 
 const requester = new Requester(nodeClock);
 const auth = new AuthStore(new MemoryBackend(), hashLoggedPassword);

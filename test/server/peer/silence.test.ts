@@ -6,8 +6,8 @@ import { nodeClock } from '../../../src/base/node-ports.ts';
 import type { Clock } from '../../../src/base/ports.ts';
 import { entryType, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { noPeerMetrics } from '../../../src/server/peer/metrics.ts';
+import { nobodyListens } from '../../support/machine/nobody.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
-import { nobodyListens } from '../../support/nobody.ts';
 import { until } from '../../support/until.ts';
 import { ask, closeAll, connect, connected, established, startMember, testClusterId } from './harness.ts';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { humanBytes } from '../../../src/base/human-bytes.ts';
+import { humanBytes } from '../../../src/base/text/human-bytes.ts';
 import { ByteQueue } from '../../../src/server/peer/byte-queue.ts';
 import { messageTypeName } from '../../../src/server/peer/peer.ts';
 import { probeAnswer } from '../../../src/server/peer/prober.ts';

@@ -9,8 +9,8 @@ import {
   snapshotSilenceMs,
   streamMessagesMax,
 } from '../../../src/server/peer/limits.ts';
+import { nobodyListens } from '../../support/machine/nobody.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
-import { nobodyListens } from '../../support/nobody.ts';
 import { until } from '../../support/until.ts';
 import {
   ask,

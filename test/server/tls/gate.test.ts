@@ -14,7 +14,7 @@ import type { ClientTls } from '../../../src/server/peer/agent.ts';
 import { errorText } from '../../../src/server/peer/dial-error.ts';
 import { needsTls, openTls } from '../../../src/server/tls/on-demand.ts';
 import { openMemberTls } from '../../../src/server/tls/open.ts';
-import { type Authority, createAuthority, type Issued } from '../../support/certificates.ts';
+import { type Authority, createAuthority, type Issued } from '../../support/certificates/certificates.ts';
 import { recordingLogger } from './recording-logger.ts';
 
 const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === '::1'));

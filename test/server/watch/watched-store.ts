@@ -2,7 +2,7 @@
  * A store with watchers, for tests. Nothing happens by itself: the test decides when work goes on, who reads, and when a snapshot replaces the
  * store.
  */
-import { giveUp, type Work } from '../../../src/base/work.ts';
+import { giveUp, type Work } from '../../../src/base/async/work.ts';
 import { revisionHeader } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { encodeHeaderField } from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
 import {
@@ -16,7 +16,7 @@ import { WatchableStore } from '../../../src/server/watch/watchable-store.ts';
 import type { BatchLimits } from '../../../src/server/watch/watcher-group.ts';
 import { WatchChecks, type WatchedHistory } from '../../simulator/checks/watch-checks.ts';
 import { type KeyChange, KeyHistory } from '../../simulator/model/key-history.ts';
-import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/memory-store.ts';
+import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/member/memory-store.ts';
 
 /** A transaction: the ranges that it deletes, and what it puts after that. */
 export interface Write {

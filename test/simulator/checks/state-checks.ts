@@ -3,7 +3,7 @@
  * else with what other members had after the same entries.
  */
 
-import { finish } from '../../../src/base/work.ts';
+import { finish } from '../../../src/base/async/work.ts';
 import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import type { Snapshot } from '../../../src/etcd/proto/raftpb.ts';

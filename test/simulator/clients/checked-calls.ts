@@ -10,7 +10,7 @@ import {
   encodePutRequest,
   encodeRangeRequest,
   encodeTxnRequest,
-} from '../../support/kv-requests.ts';
+} from '../../support/member/kv-requests.ts';
 import type { Cluster } from '../cluster.ts';
 import { answerText, deleteText, putText, rangeText, txnText } from '../model/answers.ts';
 import { flawErrors } from '../model/request-flaws.ts';

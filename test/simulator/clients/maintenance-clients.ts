@@ -9,7 +9,7 @@ import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts'
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
-import { encodeCompactionRequest } from '../../support/kv-requests.ts';
+import { encodeCompactionRequest } from '../../support/member/kv-requests.ts';
 import type { Asked } from '../checks/client-checks.ts';
 import type { Some } from '../choices.ts';
 import type { Cluster } from '../cluster.ts';

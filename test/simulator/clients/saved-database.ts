@@ -1,10 +1,10 @@
 /** Opens a database that a client has saved, as `etcdutl snapshot restore` and the member that starts from it do. */
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';
 import { MemberState } from '../../../src/server/member/state/state.ts';
 import { openBackend } from '../../../src/server/storage/backend/open.ts';
 import { BoltDb } from '../../../src/server/storage/bolt/db.ts';
-import { check } from '../../support/bolt-check.ts';
+import { check } from '../../support/member/bolt-check.ts';
 import { Violation } from '../violation.ts';
 import { SimDisk } from '../world/disk.ts';
 import type { World } from '../world/world.ts';

@@ -2,8 +2,9 @@
  * Checks that writes succeed while one or two faults last: see "Progress" in docs/internals/invariants.md. Latency, narrow
  * links, a slow database and disk calls of 50 ms must also cause no election.
  */
+
+import { quorumOf } from '../../../src/base/algorithms/quorum.ts';
 import type { Random } from '../../../src/base/ports.ts';
-import { quorumOf } from '../../../src/base/quorum.ts';
 import type { Some } from '../choices.ts';
 import type { Cluster } from '../cluster.ts';
 import { link } from '../trials/links.ts';

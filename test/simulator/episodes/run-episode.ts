@@ -1,6 +1,6 @@
 /** Runs an episode in a cluster of its own. */
 
-import { seededRandom } from '../../../src/base/prng.ts';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import type { Recovery } from '../../../src/etcd/recovery.ts';
 import { Cluster } from '../cluster.ts';
 import type { EpisodeName } from '../extras.ts';

@@ -1,5 +1,5 @@
 /** HashKV as etcd defines it: the CRC-32C of the records that its database has of the changes. */
-import { crc32cByTable } from '../../../src/base/crc32c.ts';
+import { crc32cByTable } from '../../../src/base/algorithms/crc32c.ts';
 import { encodeKeyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import type { KeyChange, KeyHistory } from './key-history.ts';
 

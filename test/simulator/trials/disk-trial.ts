@@ -8,7 +8,7 @@ import type { PutRequest, RequestOp } from '../../../src/etcd/proto/etcdserverpb
 import { putRequest, rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
-import { encodeCompactionRequest, encodePutRequest, encodeTxnRequest } from '../../support/kv-requests.ts';
+import { encodeCompactionRequest, encodePutRequest, encodeTxnRequest } from '../../support/member/kv-requests.ts';
 import { hasCompacted } from '../checks/state-checks.ts';
 import type { Some } from '../choices.ts';
 import type { Clients } from '../clients/clients.ts';

@@ -8,7 +8,7 @@ import type { RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { decodeLoggedRequest } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, entryType, type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
-import { encodeTxnRequest } from '../../support/kv-requests.ts';
+import { encodeTxnRequest } from '../../support/member/kv-requests.ts';
 import { write } from '../clients/checked-calls.ts';
 import { LeaseCalls } from '../clients/lease-calls.ts';
 import type { Cluster } from '../cluster.ts';

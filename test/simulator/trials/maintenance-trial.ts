@@ -6,7 +6,11 @@
 import type { Random } from '../../../src/base/ports.ts';
 import { putRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
-import { encodeCompactionRequest, encodeDeleteRangeRequest, encodePutRequest } from '../../support/kv-requests.ts';
+import {
+  encodeCompactionRequest,
+  encodeDeleteRangeRequest,
+  encodePutRequest,
+} from '../../support/member/kv-requests.ts';
 import type { Some } from '../choices.ts';
 import type { MaintenanceClients } from '../clients/maintenance-clients.ts';
 import type { Cluster } from '../cluster.ts';

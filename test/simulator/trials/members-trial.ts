@@ -5,7 +5,7 @@
 import type { Random } from '../../../src/base/ports.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
-import { encodeDeleteRangeRequest } from '../../support/kv-requests.ts';
+import { encodeDeleteRangeRequest } from '../../support/member/kv-requests.ts';
 import { readAt } from '../clients/checked-read.ts';
 import type { Cluster } from '../cluster.ts';
 import { carryOut } from '../faults/faults.ts';

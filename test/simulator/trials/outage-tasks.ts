@@ -2,7 +2,7 @@
  * Does what operators do while members are down: they ask for changes that must be refused or must wait, and replace a member that will not
  * come back.
  */
-import { RevocableCaller } from '../../../src/base/caller.ts';
+import { RevocableCaller } from '../../../src/base/async/caller.ts';
 import { errorOf, Operator, promptMs, steadyMs, type Task } from './operator.ts';
 import { recover, recoveryMs } from './recovery.ts';
 

@@ -2,7 +2,7 @@
 
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
-import { encodeCompactionRequest } from '../../support/kv-requests.ts';
+import { encodeCompactionRequest } from '../../support/member/kv-requests.ts';
 import { readAt } from '../clients/checked-read.ts';
 import { MaintenanceClients } from '../clients/maintenance-clients.ts';
 import type { Machine } from '../world/machine.ts';

@@ -4,8 +4,8 @@
  * again.
  */
 import { createSecretKey } from 'node:crypto';
+import { seededRandom } from '../../../src/base/algorithms/prng.ts';
 import type { Clock, Random } from '../../../src/base/ports.ts';
-import { seededRandom } from '../../../src/base/prng.ts';
 import type { Message } from '../../../src/etcd/proto/raftpb.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';
 import type { Logger } from '../../../src/server/log/logger.ts';

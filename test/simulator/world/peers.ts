@@ -1,5 +1,5 @@
 /** The connections of a simulated member to the others over the simulated network: Raft's messages, snapshots, and questions. */
-import { RevocableCaller } from '../../../src/base/caller.ts';
+import { RevocableCaller } from '../../../src/base/async/caller.ts';
 import { err, ok, type Result } from '../../../src/base/result.ts';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import type { FetchMembers } from '../../../src/server/cluster/bootstrap.ts';

@@ -6,7 +6,7 @@ import { formatProblem } from '../../../src/base/files/problem.ts';
 import { effective, effectiveTemplates, mergeEnvFiles } from '../../../src/supervisor/env-file/merge.ts';
 import { parseEnvFile } from '../../../src/supervisor/env-file/parse.ts';
 import { filledIn } from '../../../src/supervisor/env-file/template.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { cpuMsOf } from '../../support/machine/cpu-time.ts';
 
 function read(text: string, environment: Record<string, string> = { SET: 'set', EMPTY: '' }) {
   const file = parseEnvFile('.env', text, 'compose', { environment });

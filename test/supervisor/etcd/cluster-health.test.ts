@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { type EtcdProcess, waitForHealth } from '../../../src/supervisor/etcd/cluster-health.ts';
-import { type ServedMember, serveFakeMember } from '../../support/served-member.ts';
+import { type ServedMember, serveFakeMember } from '../../support/member/served-member.ts';
 
 let served: ServedMember;
 beforeAll(async () => {

@@ -21,7 +21,7 @@ import {
 } from '../../../src/supervisor/etcd/cluster-state.ts';
 import { ClusterStore } from '../../../src/supervisor/etcd/clusters-file.ts';
 import { releasePort } from '../../../src/supervisor/ports/claims.ts';
-import { freeClientPort, freePorts } from '../../support/ports.ts';
+import { freeClientPort, freePorts } from '../../support/machine/ports.ts';
 
 describe('the state of generated clusters', () => {
   let folder: string;

@@ -8,7 +8,7 @@ import {
   neighbourEnv,
   runsEtcdMember,
 } from '../../../src/supervisor/etcd/endpoint.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { cpuMsOf } from '../../support/machine/cpu-time.ts';
 
 const unsaid: EtcdSettings = { endpoint: null, cacert: null, cert: null, key: null };
 type Variables = Readonly<Record<string, string>>;

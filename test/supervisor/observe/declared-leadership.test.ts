@@ -4,7 +4,7 @@ import { Claims } from '../../../src/supervisor/observe/claims.ts';
 import { eventText } from '../../../src/supervisor/observe/event-text.ts';
 import type { FaultFacts } from '../../../src/supervisor/observe/model.ts';
 import { RunEvents } from '../../../src/supervisor/observe/run-events.ts';
-import { cutLinks } from '../../support/fault-links.ts';
+import { cutLinks } from '../../support/faults/fault-links.ts';
 
 /** A cluster in which everything takes 100 ms. */
 function cluster(members = ['a', 'b', 'c'], learners: readonly string[] = []) {

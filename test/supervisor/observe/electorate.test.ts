@@ -8,7 +8,7 @@ import { TargetResolver } from '../../../src/faults/model/target-resolver.ts';
 import { leaderProblem, newLeaderProblem, withVotes } from '../../../src/supervisor/observe/cluster-progress.ts';
 import type { MemberFacts, Observation } from '../../../src/supervisor/observe/model.ts';
 import { abilityOf } from '../../../src/ui/view-model/ability.ts';
-import { liveMember } from '../../support/participants.ts';
+import { liveMember } from '../../support/faults/participants.ts';
 import { calm, facts, leaderKilled, member } from '../../ui/observations.ts';
 
 const [one = '', two = '', three = ''] = [0, 1, 2].map((index) => member(index).memberId ?? '');

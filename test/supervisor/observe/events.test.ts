@@ -5,7 +5,7 @@ import { linksOf } from '../../../src/supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { sameFields, sharing } from '../../../src/supervisor/observe/observation.ts';
 import { runEventRecord } from '../../../src/supervisor/output/ndjson-format.ts';
-import { cutLinks } from '../../support/fault-links.ts';
+import { cutLinks } from '../../support/faults/fault-links.ts';
 
 const fault: FaultFacts = {
   id: 'f1',

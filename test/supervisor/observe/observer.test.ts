@@ -18,8 +18,8 @@ import { ObservedMember, type Probe } from '../../../src/supervisor/observe/obse
 import { Observer } from '../../../src/supervisor/observe/observer.ts';
 import { defaultRestart } from '../../../src/supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../../../src/supervisor/process/spec.ts';
-import { cutLinks } from '../../support/fault-links.ts';
-import { stateOf } from '../../support/processes.ts';
+import { cutLinks } from '../../support/faults/fault-links.ts';
+import { stateOf } from '../../support/machine/processes.ts';
 import { until } from '../../support/until.ts';
 import { adminStatus } from './admin-status.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { identityLine, raftLines } from '../../../src/supervisor/observe/raft-lines.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { cpuMsOf } from '../../support/machine/cpu-time.ts';
 
 /** Lines that etcd 3.6.5 has written. */
 const lines36 = [

@@ -7,7 +7,7 @@ import {
   prefixLinesForTerminal,
 } from '../../../src/supervisor/output/line-format.ts';
 import { eventRecord, lineRecords } from '../../../src/supervisor/output/ndjson-format.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { cpuMsOf } from '../../support/machine/cpu-time.ts';
 
 const plain = { colour: false, timestamps: true, nameWidth: 4 };
 

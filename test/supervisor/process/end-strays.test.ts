@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
-import { runShell } from '../../../src/base/shell.ts';
+import { runShell } from '../../../src/base/shell/shell.ts';
 import { system } from '../../../src/base/system/system.ts';
 import { endStrays } from '../../../src/supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../../src/supervisor/process/group.ts';

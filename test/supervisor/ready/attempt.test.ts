@@ -13,9 +13,9 @@ import { attempt, etcdHealth } from '../../../src/supervisor/ready/attempt.ts';
 import type { PolledCheck } from '../../../src/supervisor/ready/check.ts';
 import { shellRunner } from '../../../src/supervisor/ready/command.ts';
 import { resolveReady } from '../../../src/supervisor/ready/setting.ts';
-import { freePorts } from '../../support/ports.ts';
-import { setsid } from '../../support/processes.ts';
-import { serveFakeMember } from '../../support/served-member.ts';
+import { freePorts } from '../../support/machine/ports.ts';
+import { setsid } from '../../support/machine/processes.ts';
+import { serveFakeMember } from '../../support/member/served-member.ts';
 
 const servers: Server[] = [];
 afterEach(async () => {

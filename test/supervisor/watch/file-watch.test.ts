@@ -7,7 +7,7 @@ import { describe, expect, it, type MockInstance, onTestFinished, vi } from 'vit
 import { FileTree, type TreeOptions } from '../../../src/supervisor/watch/file-tree.ts';
 import { watchFiles } from '../../../src/supervisor/watch/file-watch.ts';
 import { WatchedPaths } from '../../../src/supervisor/watch/watched-paths.ts';
-import { needsGit } from '../../support/git.ts';
+import { needsGit } from '../../support/machine/git.ts';
 
 /** Files share their modules, so vi.mock() would reach other tests. */
 function spyOn(name: 'existsSync' | 'lstatSync' | 'readdirSync' | 'watch') {

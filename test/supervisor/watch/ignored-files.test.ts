@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { WatchedPaths } from '../../../src/supervisor/watch/watched-paths.ts';
-import { needsGit } from '../../support/git.ts';
+import { needsGit } from '../../support/machine/git.ts';
 
 const globalFile = '../config/git/ignore';
 

@@ -1,7 +1,7 @@
 /** Records the CPU time of each test file for CI's summary, including that of the child processes which have been reaped. */
 import { readFileSync } from 'node:fs';
 import { afterAll } from 'vitest';
-import { isLinux } from '../processes.ts';
+import { isLinux } from '../machine/processes.ts';
 
 declare module 'vitest' {
   interface TaskMeta {

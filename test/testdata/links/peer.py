@@ -1,4 +1,4 @@
-"""Echoes TCP and UDP at its PORT, and does with sockets what a test asks for at the unix socket NAME.orders. See test/support/user-runs.ts."""
+"""Echoes TCP and UDP at its PORT, and does with sockets what a test asks for at the unix socket NAME.orders. See test/support/faults/user-runs.ts."""
 import ctypes, errno, json, os, queue, random, select, signal, struct, subprocess, sys, threading
 from socket import *
 

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import type { Level } from '../../../src/ui/logs/level.ts';
 import { LevelReader } from '../../../src/ui/logs/level-reader.ts';
 import { shownText } from '../../../src/ui/logs/line-text.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { cpuMsOf } from '../../support/machine/cpu-time.ts';
 
 const folder = join(import.meta.dirname, '../../testdata/logs');
 const labelColumns = 6;

@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { displayWidth } from '../../../src/base/display-width.ts';
-import { timeOfDay } from '../../../src/base/time-of-day.ts';
+import { displayWidth } from '../../../src/base/text/display-width.ts';
+import { timeOfDay } from '../../../src/base/text/time-of-day.ts';
 import { lineSpans, shownText } from '../../../src/ui/logs/line-text.ts';
 import { lineRows, nameColumns, paintRow } from '../../../src/ui/logs/row-view.ts';
 import { columnsFrom, matchesIn, paintRange, styledLine, wrapped } from '../../../src/ui/logs/styled-line.ts';
 import { plainText, visibleWidth } from '../../../src/ui/terminal/ansi.ts';
 import { themeOf } from '../../../src/ui/theme.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { cpuMsOf } from '../../support/machine/cpu-time.ts';
 
 describe('the text of a line', () => {
   it('is the message and the fields of a zap line', () => {

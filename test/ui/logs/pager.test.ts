@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { within } from '../../../src/base/within.ts';
+import { within } from '../../../src/base/async/within.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
 import { runPager } from '../../../src/ui/logs/pager.ts';
 

@@ -5,7 +5,7 @@ import { Prompt, remember } from '../../../src/ui/logs/prompt.ts';
 import { parseTime } from '../../../src/ui/logs/time-text.ts';
 import { plainText } from '../../../src/ui/terminal/ansi.ts';
 import { themeOf } from '../../../src/ui/theme.ts';
-import { cpuMsOf } from '../../support/cpu-time.ts';
+import { cpuMsOf } from '../../support/machine/cpu-time.ts';
 import { keymap } from '../keymap.ts';
 
 function pressed(prompt: Prompt, ...keys: readonly string[]): string {

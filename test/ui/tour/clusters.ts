@@ -1,7 +1,7 @@
 /** Three members at moments of the tour. */
 
 import type { FaultFacts, Observation } from '../../../src/supervisor/observe/model.ts';
-import { cutLinks } from '../../support/fault-links.ts';
+import { cutLinks } from '../../support/faults/fault-links.ts';
 import { calm, facts, member, startMs } from '../observations.ts';
 
 /** All run and follow one of them. Members count from 0. */

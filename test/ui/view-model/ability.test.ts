@@ -3,7 +3,7 @@ import type { FaultFacts, MemberFacts, Observation } from '../../../src/supervis
 import { abilityOf } from '../../../src/ui/view-model/ability.ts';
 import { headerLine } from '../../../src/ui/view-model/chrome.ts';
 import { reachOf } from '../../../src/ui/view-model/roles.ts';
-import { cutLinks } from '../../support/fault-links.ts';
+import { cutLinks } from '../../support/faults/fault-links.ts';
 import { calm, facts, leaderCutOff, leaderKilled, links, member, nothingRuns } from '../observations.ts';
 
 const output = (observation: Observation) => abilityOf(observation)?.text;

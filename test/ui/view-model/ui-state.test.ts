@@ -16,7 +16,7 @@ import {
   type UiState,
   update,
 } from '../../../src/ui/view-model/ui-state.ts';
-import { faultOf } from '../../support/fault-words.ts';
+import { faultOf } from '../../support/faults/fault-words.ts';
 import { keymap, keymapWith } from '../keymap.ts';
 import { calm, facts, leaderCutOff, leaderKilled, nothingRuns, startMs } from '../observations.ts';
 

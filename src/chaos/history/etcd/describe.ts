@@ -1,5 +1,5 @@
 /** Describes operations and messages for people, as the entries of a witness. */
-import { abridged } from '../../../base/shortened.ts';
+import { abridged } from '../../../base/text/shortened.ts';
 import type { WitnessEntry } from '../verdict.ts';
 import type { History } from './history.ts';
 import type { KeyRange } from './key-range.ts';

@@ -1,5 +1,5 @@
 /** Checks that members hold the same keys: those with the same revision and the same compact revision must have the same hash. */
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { Verdict, WitnessEntry } from '../verdict.ts';
 import type { History, MemberHash } from './history.ts';
 

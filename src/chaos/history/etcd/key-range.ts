@@ -1,6 +1,6 @@
 /** Ranges of keys, and the order of keys in which they are ranges. */
 
-import { bisect } from '../../../base/bisect.ts';
+import { bisect } from '../../../base/algorithms/bisect.ts';
 import type { Texts } from '../texts.ts';
 
 export type KeyRange =

@@ -1,6 +1,6 @@
 /** What clients did with each lease, and how long it must therefore have lived. */
 
-import { bisect } from '../../../base/bisect.ts';
+import { bisect } from '../../../base/algorithms/bisect.ts';
 import { sortedPlaces } from '../sort-numbers.ts';
 import type { History } from './history.ts';
 import { noOperation } from './revision-order.ts';

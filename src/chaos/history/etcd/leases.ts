@@ -3,7 +3,7 @@
  * election time-out, and there must be a line for each change of leader, because a new leader gives all leases their full time again.
  */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { Failed, Verdict } from '../verdict.ts';
 import { witnessOf } from './describe.ts';
 import type { History } from './history.ts';

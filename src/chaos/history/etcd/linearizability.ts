@@ -1,6 +1,6 @@
 /** Checks histories without revisions: each key needs an order of operations that explains all responses. */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import { contradictionIn } from '../contradiction.ts';
 import { anyState } from '../search.ts';
 import type { Failed, Verdict } from '../verdict.ts';

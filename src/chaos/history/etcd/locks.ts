@@ -3,7 +3,7 @@
  * holder is known by the create revision of its key, which must grow from one to the next, so that it can fence off earlier holders.
  */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { Failed, FailureCode, Verdict } from '../verdict.ts';
 import { witnessOf } from './describe.ts';
 import type { History } from './history.ts';

@@ -3,7 +3,7 @@
  * can tell. The delete of a range explains any key in it that is gone.
  */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { Verdict } from '../verdict.ts';
 import { keyText, stateText, witnessOf } from './describe.ts';
 import type { History } from './history.ts';

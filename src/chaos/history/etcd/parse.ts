@@ -1,8 +1,9 @@
 /** Parses histories: one JSON object a line, as docs/spec/chaos-history.md describes them. */
-import { findUndecoded } from '../../../base/decode-text.ts';
+
 import type { Problem } from '../../../base/files/problem.ts';
-import { isObject } from '../../../base/json-check.ts';
+import { isObject } from '../../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { findUndecoded } from '../../../base/text/decode-text.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { Fields } from '../fields.ts';
 import { History, type Setting } from './history.ts';

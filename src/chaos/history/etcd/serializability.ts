@@ -3,7 +3,7 @@
  * check that this order agrees with the clients' clocks and explains all answers. That takes linear time.
  */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { Failed, Verdict } from '../verdict.ts';
 import { witnessOf } from './describe.ts';
 import type { History } from './history.ts';

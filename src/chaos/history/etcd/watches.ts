@@ -3,7 +3,7 @@
  * one revision together, none left out, and each with the right previous value.
  */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { Failed, FailureCode, Verdict } from '../verdict.ts';
 import { stateText, witnessOf } from './describe.ts';
 import { ChangesByKey, ExpectedChanges } from './expected-changes.ts';

@@ -1,6 +1,6 @@
 /** Runs the checkers of a workload on each key of its history. */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { Verdict } from '../verdict.ts';
 import { type CheckLimits, type Finding, findingsOf, type Verdicts } from '../verdict.ts';
 import { checkWriteGap } from '../write-gap.ts';

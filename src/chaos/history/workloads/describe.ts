@@ -1,5 +1,5 @@
 /** Puts the operations of a workload into words, and makes verdicts of them. */
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import { shown } from '../fields.ts';
 import type { Failed, FailureCode, Verdict, WitnessEntry } from '../verdict.ts';
 import type { Operation, Request } from './history.ts';

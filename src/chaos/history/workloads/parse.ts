@@ -1,6 +1,6 @@
 /** Parses the history of a workload: one JSON object a line, as docs/spec/chaos-history.md describes them. */
 import type { Problem } from '../../../base/files/problem.ts';
-import { parseObject } from '../../../base/json-check.ts';
+import { parseObject } from '../../../base/json/json-check.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { Fields, shown } from '../fields.ts';
 import { answerOf } from './answer.ts';

@@ -3,7 +3,7 @@
  * have taken one value. One that finds nothing counts only at the end, because most queues answer so while they fail over.
  */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import { shown } from '../fields.ts';
 import type { Verdict } from '../verdict.ts';
 import { andMore, failed, keyText, undecided } from './describe.ts';

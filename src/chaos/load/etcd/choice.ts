@@ -1,6 +1,7 @@
 /** Chooses what clients do next. The same plan and seed give the same choices, whatever the cluster does. */
+
+import { seededRandom } from '../../../base/algorithms/prng.ts';
 import type { Random } from '../../../base/ports.ts';
-import { seededRandom } from '../../../base/prng.ts';
 import type { LoadPlan } from './api.ts';
 import { LoadKeys } from './keys.ts';
 import type { Condition, Get, Part, Put, RangeGet } from './parts.ts';

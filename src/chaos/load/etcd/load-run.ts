@@ -3,10 +3,10 @@
  * such run.
  */
 
+import { seededRandom } from '../../../base/algorithms/prng.ts';
 import { invariant } from '../../../base/assert.ts';
-import { pollUntil } from '../../../base/poll-until.ts';
+import { pollUntil } from '../../../base/async/poll-until.ts';
 import type { Timer } from '../../../base/ports.ts';
-import { seededRandom } from '../../../base/prng.ts';
 import { errorText, isAboutRights } from '../../../etcd/client/call-failure.ts';
 import { environmentUser } from '../../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../../etcd/client/etcd-client.ts';

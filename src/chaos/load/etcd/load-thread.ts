@@ -1,7 +1,7 @@
 /** Runs the etcd load in a thread, and keeps it in step with restores and moved members. */
 import type { Worker } from 'node:worker_threads';
+import { SerialQueue } from '../../../base/async/serial-queue.ts';
 import { startThread } from '../../../base/own-files.ts';
-import { SerialQueue } from '../../../base/serial-queue.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { hrtimeOriginMs } from '../../clock.ts';
 import type { LoadedCluster, LoadSpec } from './api.ts';

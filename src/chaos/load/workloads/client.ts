@@ -1,6 +1,6 @@
 /** One client of a workload. It sends one request at a time, records it, and reconnects when it is stuck. */
 
-import { withDeadline } from '../../../base/deadline.ts';
+import { withDeadline } from '../../../base/async/deadline.ts';
 import { ok } from '../../../base/result.ts';
 import { shown } from '../../history/fields.ts';
 import { answerOf } from '../../history/workloads/answer.ts';

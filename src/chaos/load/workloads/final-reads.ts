@@ -1,5 +1,5 @@
 /** Reads everything at every node after the last heal. The checkers judge the last responses. */
-import { pause } from '../../../base/pause.ts';
+import { pause } from '../../../base/async/pause.ts';
 import { fingerprint } from '../../history/workloads/answer.ts';
 import type { Client, ClientContext } from './client.ts';
 import { KeyReader, type Lanes } from './key-reader.ts';

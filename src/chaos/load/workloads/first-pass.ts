@@ -3,7 +3,7 @@
  * otherwise look like a bug of the store. Reads may lag, so each is repeated until it shows the write before it.
  */
 
-import { pause } from '../../../base/pause.ts';
+import { pause } from '../../../base/async/pause.ts';
 import { fingerprint } from '../../history/workloads/answer.ts';
 import { requestText } from '../../history/workloads/describe.ts';
 import type { Answer, OperationType, Request } from '../../history/workloads/history.ts';

@@ -1,12 +1,12 @@
 /** Turns an operation into an HTTP request, and the response into its reply. Pure. */
 
 import { invariant } from '../../../base/assert.ts';
-import { bodyEncoding } from '../../../base/body-encoding.ts';
-import { expand } from '../../../base/expand.ts';
-import { parseJson, valueAt } from '../../../base/json-value.ts';
+import { bodyEncoding } from '../../../base/http/body-encoding.ts';
+import { parseJson, valueAt } from '../../../base/json/json-value.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { abridged } from '../../../base/shortened.ts';
-import { shownUrl } from '../../../base/shown-url.ts';
+import { expand } from '../../../base/shell/expand.ts';
+import { abridged } from '../../../base/text/shortened.ts';
+import { shownUrl } from '../../../base/text/shown-url.ts';
 import { shown } from '../../history/fields.ts';
 import {
   hasResult,

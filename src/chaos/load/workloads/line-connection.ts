@@ -1,7 +1,7 @@
 /** Executes the operations of a workload through a user's program: one JSON line in, one out. */
 import type { Readable, Writable } from 'node:stream';
-import { parseObject } from '../../../base/json-check.ts';
-import { shortened } from '../../../base/shortened.ts';
+import { parseObject } from '../../../base/json/json-check.ts';
+import { shortened } from '../../../base/text/shortened.ts';
 import { shown } from '../../history/fields.ts';
 import type { Request } from '../../history/workloads/history.ts';
 import { answerBytesMax, type Connection, type Reply } from './plan.ts';

@@ -1,6 +1,7 @@
 /** Makes chosen values longer on their way to the store, and short again on their way back, so that the history stays small. Pure. */
+
+import { seededRandom } from '../../../base/algorithms/prng.ts';
 import type { Random } from '../../../base/ports.ts';
-import { seededRandom } from '../../../base/prng.ts';
 import type { Request } from '../../history/workloads/history.ts';
 import type { WriteOptions } from '../chosen-writes.ts';
 import type { StoreNode } from './plan.ts';

@@ -1,5 +1,5 @@
 /** The settings of a workload, and its requirements on clients. Pure. */
-import type { ExpandOptions } from '../../../base/expand.ts';
+import type { ExpandOptions } from '../../../base/shell/expand.ts';
 import type { Guarantees, Operation, OperationType, Request, Workload } from '../../history/workloads/history.ts';
 
 export interface WorkloadPlan {

@@ -1,6 +1,7 @@
 /** Chooses the keys and values of a workload from a seed. Pure. */
+
+import { seededRandom } from '../../../base/algorithms/prng.ts';
 import type { Random } from '../../../base/ports.ts';
-import { seededRandom } from '../../../base/prng.ts';
 import type { OperationType, Request } from '../../history/workloads/history.ts';
 import type { Attempt, WorkloadPlan } from './plan.ts';
 

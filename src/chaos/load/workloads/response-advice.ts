@@ -1,6 +1,6 @@
 /** Shows how a response was read, and the lines of a scenario that would read it otherwise. Pure. */
 import { invariant } from '../../../base/assert.ts';
-import { shownUrl } from '../../../base/shown-url.ts';
+import { shownUrl } from '../../../base/text/shown-url.ts';
 import { requestText } from '../../history/workloads/describe.ts';
 import { isQuery } from '../../history/workloads/history.ts';
 import { responseText } from './http-messages.ts';

@@ -4,8 +4,8 @@
  */
 
 import { invariant } from '../../../base/assert.ts';
-import { pause } from '../../../base/pause.ts';
-import { pollUntil } from '../../../base/poll-until.ts';
+import { pause } from '../../../base/async/pause.ts';
+import { pollUntil } from '../../../base/async/poll-until.ts';
 import { type OperationType, operationsOf, type Phase } from '../../history/workloads/history.ts';
 import { attemptText, type Client, type ClientContext } from './client.ts';
 import type { Attempt } from './plan.ts';

@@ -1,7 +1,7 @@
 /**
  * Sends requests to a chosen node through new clients, because the planned clients may be stuck at an absent leader.
  */
-import { pause } from '../../../base/pause.ts';
+import { pause } from '../../../base/async/pause.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { hasChanged, type Request } from '../../history/workloads/history.ts';

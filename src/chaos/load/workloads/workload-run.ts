@@ -3,9 +3,9 @@
  * no thread of its own: a delay in this thread only makes an operation look longer, which cannot fail a correct store.
  */
 
-import { pause } from '../../../base/pause.ts';
-import { pollUntil } from '../../../base/poll-until.ts';
-import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import { pause } from '../../../base/async/pause.ts';
+import { pollUntil } from '../../../base/async/poll-until.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import type { Result } from '../../../base/result.ts';
 import type { Coverage } from '../../history/coverage.ts';
 import type { WitnessEntry } from '../../history/verdict.ts';

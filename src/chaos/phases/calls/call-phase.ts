@@ -1,7 +1,7 @@
 /** The phase of a search that fails each call of one action in turn. Pure. */
 
+import { qualifier, qualifiersOf, textsOf } from '../../../base/notices/qualifier.ts';
 import type { Clock } from '../../../base/ports.ts';
-import { qualifier, qualifiersOf, textsOf } from '../../../base/qualifier.ts';
 import type { Bypass } from '../../../faults/links/bypasses.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
 import { delayMaxMs, formatMs } from '../../../faults/model/words.ts';

@@ -1,6 +1,6 @@
 /** Adds a sweep of each action's calls to a search. */
 
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import { sqliteAmong } from '../../../faults/disk/sqlite-files.ts';
 import { commandCaller } from '../../../supervisor/participant.ts';
 import { isRacePattern } from '../../scenario/scenario.ts';

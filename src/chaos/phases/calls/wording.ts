@@ -1,8 +1,8 @@
 /** Puts the trials and the failures of the sweep into words. Pure. */
 
-import { counted, listed } from '../../../base/english.ts';
-import { textsOf } from '../../../base/qualifier.ts';
-import { abridged } from '../../../base/shortened.ts';
+import { textsOf } from '../../../base/notices/qualifier.ts';
+import { counted, listed } from '../../../base/text/english.ts';
+import { abridged } from '../../../base/text/shortened.ts';
 import type { CallEffect } from '../../../faults/model/call.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
 import { formatMs } from '../../../faults/model/words.ts';

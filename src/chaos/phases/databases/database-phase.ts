@@ -1,5 +1,5 @@
 /** Tries each fault of each database once, before all other trials, and sums the trials up in a table. Pure. */
-import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import type { ScenarioResult } from '../../result/result.ts';
 import { staleWindowMs } from '../../scenario/ending.ts';
 import type { Scenario } from '../../scenario/scenario.ts';

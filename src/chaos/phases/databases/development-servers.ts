@@ -1,5 +1,5 @@
 /** A process that keeps no connection survives every managed failover, which says nothing about production. Pure. */
-import { qualifiersOf } from '../../../base/qualifier.ts';
+import { qualifiersOf } from '../../../base/notices/qualifier.ts';
 import { groupOf } from '../../../supervisor/participant.ts';
 import type { Entry, Limits } from '../../search/phase.ts';
 import type { Exploration } from '../../search/result.ts';

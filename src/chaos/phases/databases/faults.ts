@@ -1,5 +1,5 @@
 /** Chooses the faults that a search tries on each database, and turns them into steps. Pure. */
-import { shellWord } from '../../../base/shell-word.ts';
+import { shellWord } from '../../../base/shell/shell-word.ts';
 import { whyUnsupported } from '../../../faults/model/read-only-calls.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import type { CallFacts } from '../../../supervisor/observe/model.ts';

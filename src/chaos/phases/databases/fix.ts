@@ -1,5 +1,5 @@
 /** Says what to change in a process that does not recover from a fault of its database. Pure. */
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { poolLimitMs } from '../../runner/probes/pool-check.ts';
 import { comebackMs } from '../../runner/probes/probe-tally.ts';

@@ -1,6 +1,6 @@
 /** Puts the faults of databases into words, and says what to do about a pool that does not recover. Pure. */
-import { counted, firstOf, listed } from '../../../base/english.ts';
-import { plainText } from '../../../base/plain-text.ts';
+import { counted, firstOf, listed } from '../../../base/text/english.ts';
+import { plainText } from '../../../base/text/plain-text.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { Scenario } from '../../scenario/scenario.ts';

@@ -1,6 +1,6 @@
 /** Lists every fault that fits a run, from the table of faults. Pure. */
 
-import { shellWord } from '../../../base/shell-word.ts';
+import { shellWord } from '../../../base/shell/shell-word.ts';
 import type { FaultKind, Harm, Sample } from '../../../faults/model/kind.ts';
 import { planFaults } from '../../../faults/planning/all-target.ts';
 import { realAddressProblem } from '../../../faults/planning/dry-run.ts';

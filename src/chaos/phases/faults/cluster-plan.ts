@@ -1,7 +1,7 @@
 /** Proposes the trials of the clusters under test, and keeps what their failovers have shown. Pure. */
 
+import { type Qualifier, qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import type { Random } from '../../../base/ports.ts';
-import { type Qualifier, qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { err } from '../../../base/result.ts';
 import { typicalFailoverMs } from '../../../faults/elections/election-time.ts';
 import { formatMs } from '../../../faults/model/words.ts';

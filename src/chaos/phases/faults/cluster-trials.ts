@@ -2,8 +2,9 @@
  * Plans the essential trials of a cluster under test: the cluster loses its leader in three ways, and then all members.
  * Pure.
  */
-import { listed } from '../../../base/english.ts';
-import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+
+import { type Qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
+import { listed } from '../../../base/text/english.ts';
 import { canHaveLeader, canLead, isRaft, isVolatile, type Participant } from '../../../supervisor/participant.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { holdOf } from '../../search/timing.ts';

@@ -1,6 +1,6 @@
 /** Says what the trials of etcd's clients could not test, and what they have tolerated. Pure. */
 
-import { type Qualifier, qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { type GroupUse, groupUses, mayHoldLease, watchEventsCount } from '../../etcd-uses.ts';

@@ -1,6 +1,7 @@
 /** Derives the essential trials of etcd's clients from how they use it. Pure. */
-import { listed } from '../../../base/english.ts';
-import { shellWord } from '../../../base/shell-word.ts';
+
+import { shellWord } from '../../../base/shell/shell-word.ts';
+import { listed } from '../../../base/text/english.ts';
 import { scratchKeys } from '../../../faults/model/etcd-use.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { isEtcd } from '../../../supervisor/participant.ts';

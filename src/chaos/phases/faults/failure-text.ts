@@ -1,5 +1,5 @@
 /** Names the failures under faults on processes and links, and says what to change. Pure. */
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import { faultKinds } from '../../../faults/table.ts';
 import { declaredClusters, groupOf, isRaft, selectorsOf } from '../../../supervisor/participant.ts';
 import { noValue } from '../../history/workloads/describe.ts';

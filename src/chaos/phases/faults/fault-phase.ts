@@ -1,6 +1,6 @@
-import { listed } from '../../../base/english.ts';
+import { qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import type { Random } from '../../../base/ports.ts';
-import { qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import { listed } from '../../../base/text/english.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { groupUses } from '../../etcd-uses.ts';
 import { operationsPattern, type Scenario } from '../../scenario/scenario.ts';

@@ -1,7 +1,7 @@
 /** Adds faults on processes and links to a search. */
 
 import { realpathSync } from 'node:fs';
-import { seededRandom } from '../../../base/prng.ts';
+import { seededRandom } from '../../../base/algorithms/prng.ts';
 import { isRaft, isVolatile } from '../../../supervisor/participant.ts';
 import { groupUses } from '../../etcd-uses.ts';
 import { folderOf } from '../../runner/options/run-options.ts';

@@ -1,5 +1,5 @@
 /** Decides which clusters get the sequences that change the members or transfer the leadership. Pure. */
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import type { TestedCluster } from '../../tested-clusters.ts';

@@ -1,5 +1,5 @@
 /** Plans the trial that rehearses what operators do to an etcd on purpose. Pure. */
-import { shellWord } from '../../../base/shell-word.ts';
+import { shellWord } from '../../../base/shell/shell-word.ts';
 import { releaseNames } from '../../../etcd/releases.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { planFaults } from '../../../faults/planning/all-target.ts';

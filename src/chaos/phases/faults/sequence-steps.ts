@@ -1,5 +1,5 @@
 /** Turns an election sequence, and the ending that reads each member's copy, into steps and times. Pure. */
-import { shellWord } from '../../../base/shell-word.ts';
+import { shellWord } from '../../../base/shell/shell-word.ts';
 import { electionSentence, readSentence, restartSentence } from '../../scenario/ending-sentences.ts';
 import { allSteps } from '../../scenario/references.ts';
 import { pastSnapshot, type Step } from '../../scenario/scenario.ts';

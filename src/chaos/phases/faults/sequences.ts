@@ -12,9 +12,10 @@
  *   second-reign   needs five voters       left out, with a caveat
  *   over-tail      needs snapshots         left out, with a gap that names the missing setting
  */
-import { listed } from '../../../base/english.ts';
-import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+
+import { type Qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { listed } from '../../../base/text/english.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { canLead, electorateAmong, isEtcd, type Participant } from '../../../supervisor/participant.ts';
 import { writesPastSnapshot } from '../../runner/clusters/member-requests.ts';

@@ -4,8 +4,9 @@
  * Each round isolates or restarts a random member. Times are multiples of the measured failover, so that a cut outlasts
  * an election, and the next fault tends to begin during one.
  */
-import { listed } from '../../../base/english.ts';
-import { shellWord } from '../../../base/shell-word.ts';
+
+import { shellWord } from '../../../base/shell/shell-word.ts';
+import { listed } from '../../../base/text/english.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { declaredClusters, isRaft } from '../../../supervisor/participant.ts';
 import { stormPattern } from '../../scenario/scenario.ts';

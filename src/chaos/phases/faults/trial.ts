@@ -1,6 +1,6 @@
 /** Turns a trial into the steps of a scenario, and into words. Pure. */
 
-import { shellWord } from '../../../base/shell-word.ts';
+import { shellWord } from '../../../base/shell/shell-word.ts';
 import { failoverGuessMs } from '../../../faults/elections/election-time.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { recoveredWithinMs } from '../../scenario/parse-steps.ts';

@@ -13,8 +13,9 @@
  *   + writes 1
  *     heal, and the rest of the file
  */
+
+import { seededRandom } from '../../../base/algorithms/prng.ts';
 import type { Random } from '../../../base/ports.ts';
-import { seededRandom } from '../../../base/prng.ts';
 import { pastSnapshot } from '../../scenario/scenario.ts';
 import type { WrittenStep } from '../../search/lab.ts';
 import type { ElectionSequence, Leeway } from './move.ts';

@@ -1,5 +1,5 @@
 /** Puts single faults, pairs and the other trials into words, and says how many a search has tried. Pure. */
-import { counted, firstOf, listed } from '../../../base/english.ts';
+import { counted, firstOf, listed } from '../../../base/text/english.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { crashFix } from '../../search/fix.ts';
 import { cutOffSentences, hasRun, inconclusiveClause } from '../../search/ledger.ts';

@@ -1,5 +1,5 @@
 /** A cut is the move of the power phase. This file turns cuts into the steps of a scenario, and into words. Pure. */
-import { shellWord } from '../../../base/shell-word.ts';
+import { shellWord } from '../../../base/shell/shell-word.ts';
 import { aimWords } from '../../../faults/disk/aim-words.ts';
 import { aimText, type FileAim } from '../../../faults/model/file-call.ts';
 import { pastSnapshot, type Scenario } from '../../scenario/scenario.ts';

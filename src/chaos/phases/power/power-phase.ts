@@ -1,4 +1,4 @@
-import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import { groupOf, type Participant } from '../../../supervisor/participant.ts';
 import type { DiskResult } from '../../result/disk-result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';

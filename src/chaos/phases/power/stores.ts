@@ -1,6 +1,6 @@
 /** Decides whose file calls a search sweeps, and says what it could not test. Pure. */
 
-import { type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import { firstOf } from '../../../faults/disk/report.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { faultProblem } from '../../../faults/planning/dry-run.ts';

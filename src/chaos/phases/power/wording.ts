@@ -1,5 +1,5 @@
 /** Puts power failures at file calls into words. Pure. */
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { cutOffSentences, hasRun } from '../../search/ledger.ts';
 import type { Entry, Failure, FailureText, Wording } from '../../search/phase.ts';

@@ -1,7 +1,7 @@
 /** The phase of a search that overlaps two executions of its actions. Pure. */
 
+import { qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import type { Clock } from '../../../base/ports.ts';
-import { qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import { backgroundLines } from '../../atomic/background.ts';
 import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
 import type { Profile } from '../../call-sites.ts';

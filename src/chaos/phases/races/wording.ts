@@ -1,6 +1,6 @@
 /** Puts overlaps and races into words. Pure. */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import { soleActionName } from '../../scenario/from-commands.ts';
 import { hasRun, uncheckedSentences } from '../../search/ledger.ts';
 import type { Wording } from '../../search/phase.ts';

@@ -1,7 +1,7 @@
 /** Runs one action of a scenario, tells the checks its outcome, and traces its calls. */
 
 import type { Result } from '../../../base/result.ts';
-import { quoted } from '../../../base/shortened.ts';
+import { quoted } from '../../../base/text/shortened.ts';
 import type { Run } from '../../../run/run.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { observedCaller } from '../../../supervisor/participant.ts';

@@ -1,9 +1,9 @@
 /** The actions of one run: carries out their steps and trials, and judges them in the end. */
 
 import { invariant } from '../../../base/assert.ts';
-import type { Redactor } from '../../../base/redactor.ts';
+import { SerialQueue } from '../../../base/async/serial-queue.ts';
+import type { Redactor } from '../../../base/notices/redactor.ts';
 import { ok, type Result } from '../../../base/result.ts';
-import { SerialQueue } from '../../../base/serial-queue.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import type { Bypass } from '../../../faults/links/bypasses.ts';
 import type { Participant } from '../../../supervisor/participant.ts';

@@ -3,7 +3,7 @@
  * writes differ.
  */
 
-import { type Qualifier, qualifiersOf, textsOf } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifiersOf, textsOf } from '../../../base/notices/qualifier.ts';
 import { backgroundLines } from '../../atomic/background.ts';
 import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
 import { ambiguousLosses, compare, defaultsUsed } from '../../atomic/compare.ts';

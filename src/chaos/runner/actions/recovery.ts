@@ -12,7 +12,7 @@
  *   the first hangs on a silent connection, then thirty work     failed, but only as a hang
  */
 
-import { counted } from '../../../base/english.ts';
+import { counted } from '../../../base/text/english.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { comparisonLines, type WriteComparison } from '../../result/write-comparison.ts';

@@ -4,7 +4,7 @@
  * from the start when earlier bytes have changed. A FIFO would not work, because SDKs may truncate the file.
  */
 import { closeSync, type FSWatcher, openSync, readSync, statSync, watch } from 'node:fs';
-import { parseObject } from '../../../base/json-check.ts';
+import { parseObject } from '../../../base/json/json-check.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { tryOr } from '../../../base/try-or.ts';
 import { LineSplitter } from '../../../supervisor/output/line-splitter.ts';

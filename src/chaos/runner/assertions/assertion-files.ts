@@ -1,8 +1,8 @@
 /** Gives each start of a program its own file for assertions, because some SDKs truncate the file that they open. */
 
 import { resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Clock, Timer } from '../../../base/ports.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { AssertionFile } from './assertion-file.ts';
 import { AssertionTally } from './assertion-tally.ts';
 

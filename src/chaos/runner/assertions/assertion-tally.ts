@@ -1,8 +1,8 @@
 /** Judges the assertions that programs report through an Antithesis SDK, one JSON object a line. Pure. */
 
 import * as z from 'zod';
-import { parseObject } from '../../../base/json-check.ts';
-import { shortened } from '../../../base/shortened.ts';
+import { parseObject } from '../../../base/json/json-check.ts';
+import { shortened } from '../../../base/text/shortened.ts';
 import { type CheckReport, moment } from '../../result/result.ts';
 import { inconclusive } from '../judge.ts';
 

@@ -1,5 +1,5 @@
 /** Finds the members of a Raft of which progress can be demanded under the active faults. Pure. */
-import type { Electorate } from '../../../base/quorum.ts';
+import type { Electorate } from '../../../base/algorithms/quorum.ts';
 import { removedBy } from '../../../supervisor/observe/absence.ts';
 import type { FaultFacts, Observation } from '../../../supervisor/observe/model.ts';
 

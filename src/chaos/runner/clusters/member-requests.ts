@@ -1,6 +1,7 @@
 /** Carries out the steps `writes` and `reads`, which send requests of the load to one member of a Raft. */
-import { counted } from '../../../base/english.ts';
+
 import { err, ok, type Result } from '../../../base/result.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { MemberReports } from '../../../faults/elections/contest.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { ReadKeys, WriteOptions, Written } from '../../load/chosen-writes.ts';

@@ -1,8 +1,8 @@
 /** Carries out the steps that are about single members of a Raft: `names`, a wait for a state, `writes` and `reads`. */
 
-import { listed } from '../../../base/english.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { listed } from '../../../base/text/english.ts';
 import type { MemberReports } from '../../../faults/elections/contest.ts';
 import { timerMax } from '../../../faults/elections/election.ts';
 import type { Link } from '../../../faults/model/link-backend.ts';

@@ -1,6 +1,7 @@
 /** Decides whether a declared cluster that starts without a leader has a bug, or only a role query that finds none. Pure. */
-import { listed } from '../../../base/english.ts';
-import { quorumOf } from '../../../base/quorum.ts';
+
+import { quorumOf } from '../../../base/algorithms/quorum.ts';
+import { listed } from '../../../base/text/english.ts';
 import type { Member } from '../../../supervisor/observe/model.ts';
 
 /** What the members of one cluster were seen to do while they were awaited. */

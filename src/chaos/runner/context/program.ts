@@ -2,10 +2,10 @@
 
 import { closeSync, createReadStream, fstatSync, openSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { ok } from '../../../base/result.ts';
-import { runShell, type Shell } from '../../../base/shell.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { runShell, type Shell } from '../../../base/shell/shell.ts';
 import { endStrays } from '../../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../../supervisor/process/group.ts';
 import type { Exit } from '../../../supervisor/process/machine.ts';

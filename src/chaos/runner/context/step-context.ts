@@ -1,12 +1,12 @@
 /** What the steps of a scenario act on: the cluster, and programs beside it. */
 
 import { join } from 'node:path';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import type { Scope } from '../../../base/expand.ts';
+import type { QualifierCode, QualifierLevel } from '../../../base/notices/qualifier.ts';
 import type { Clock } from '../../../base/ports.ts';
-import type { QualifierCode, QualifierLevel } from '../../../base/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import type { ShellPlace } from '../../../base/shell.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import type { Scope } from '../../../base/shell/expand.ts';
+import type { ShellPlace } from '../../../base/shell/shell.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
 import { besideRunEnv, withVariables } from '../../../run/addresses/variables.ts';
 import { relayedCommand } from '../../../run/faults/command-route.ts';

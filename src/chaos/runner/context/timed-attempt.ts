@@ -1,7 +1,7 @@
 /** Makes one attempt at a check within a scenario: responses are read to their end, and commands have a log file. */
 
 import { invariant } from '../../../base/assert.ts';
-import { expand } from '../../../base/expand.ts';
+import { expand } from '../../../base/shell/expand.ts';
 import { type AttemptContext, attempt, defaultBodyBytesMax } from '../../../supervisor/ready/attempt.ts';
 import type { AttemptResult, Check } from '../../../supervisor/ready/check.ts';
 import type { CommandRunner } from '../../../supervisor/ready/command.ts';

@@ -2,8 +2,9 @@
  * Applies the rule of scenarios to the exits in `clusterctl test` and in the libraries: an exit passes if the restart
  * policy has brought the process back, unless the process keeps crashing.
  */
+
+import { asHint, type Qualifier, qualifiersOf } from '../../../base/notices/qualifier.ts';
 import type { Clock } from '../../../base/ports.ts';
-import { asHint, type Qualifier, qualifiersOf } from '../../../base/qualifier.ts';
 import type { Span } from '../../result/result.ts';
 import { pause } from '../waits.ts';
 import { crashGraceMs, isCrashLoop, stabilityPollMs, stabilityTimeoutMs } from './crash-loop.ts';

@@ -2,8 +2,9 @@
  * Divides a run into disruptions, within which intermittent failures are one outage. Each fault begins one, and so does
  * each member of a rolling restart, each move of `elections` and each cut of a flap. A heal does not end one. Pure.
  */
-import { listed } from '../../../base/english.ts';
+
 import type { Clock } from '../../../base/ports.ts';
+import { listed } from '../../../base/text/english.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import { followedLeaders } from '../../../supervisor/observe/cluster-progress.ts';

@@ -1,4 +1,4 @@
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import type { Run } from '../../../run/run.ts';
 import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import type { CallFacts } from '../../../supervisor/observe/model.ts';

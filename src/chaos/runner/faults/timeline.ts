@@ -2,7 +2,7 @@
  * The record of a run's faults: which were active at which time, and which members the faults have left absent. All
  * times are on the clock of the run. Pure.
  */
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import type { Harm } from '../../../faults/model/kind.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';

@@ -4,8 +4,8 @@
  * `check-timing.ts` has the rule of each check. All times are on the clock of the run. Pure.
  */
 
-import { listed } from '../../../base/english.ts';
-import { asHint, type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { asHint, type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
+import { listed } from '../../../base/text/english.ts';
 import { endsOf } from '../../../faults/model/link-resolver.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';

@@ -1,6 +1,7 @@
 /** Finds the mistakes in the command of an atomic action that would make its verdict meaningless. Pure. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+
 import type { Complaint } from '../../../base/files/checked-yaml.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import type { Scope } from '../../scenario/references.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 

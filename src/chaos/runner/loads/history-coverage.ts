@@ -1,5 +1,5 @@
 /** Counts the operations of a history before the first fault, until the last heal, and after it. Pure. */
-import { parseObject } from '../../../base/json-check.ts';
+import { parseObject } from '../../../base/json/json-check.ts';
 import type { Coverage, Requirement } from '../../history/coverage.ts';
 import type { Span } from '../../result/result.ts';
 import type { CoverageSource } from '../expect/history-checks.ts';

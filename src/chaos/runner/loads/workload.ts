@@ -7,7 +7,7 @@ import { closeSync, fstatSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { runShell } from '../../../base/shell.ts';
+import { runShell } from '../../../base/shell/shell.ts';
 import { isInjection } from '../../../faults/table.ts';
 import { seenBy } from '../../../run/addresses/own-addresses.ts';
 import { portVariables } from '../../../run/addresses/variables.ts';

@@ -1,8 +1,8 @@
 /** Chooses the few lines of each log that may explain a failure. Pure. */
 
-import { counted } from '../../../base/english.ts';
-import { abridged } from '../../../base/shortened.ts';
-import { maskPasswords } from '../../../base/shown-url.ts';
+import { counted } from '../../../base/text/english.ts';
+import { abridged } from '../../../base/text/shortened.ts';
+import { maskPasswords } from '../../../base/text/shown-url.ts';
 import type { ProcessOutput } from '../../result/result.ts';
 import { crashErrorOf, crashFramesOf, errorWord, projectFrameOf, untilLastTrace } from './crash-error.ts';
 import { shapeOf } from './line-shape.ts';

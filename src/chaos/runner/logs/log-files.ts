@@ -1,7 +1,7 @@
 /** Keeps what the processes of a run print, in a file for each, without the secrets. */
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Redactor } from '../../../base/redactor.ts';
+import type { Redactor } from '../../../base/notices/redactor.ts';
 import type { Run } from '../../../run/run.ts';
 import { redactedLines } from '../../evidence/redacted-copy.ts';
 import { gistOf, gistSourceLines, lastLinesOf, shortLine, textLines } from './log-tail.ts';

@@ -2,7 +2,7 @@
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
-import { abridged } from '../../../base/shortened.ts';
+import { abridged } from '../../../base/text/shortened.ts';
 import { crashErrorOf, crashFramesOf, errorWord } from './crash-error.ts';
 import { shapeOf } from './line-shape.ts';
 

@@ -1,7 +1,7 @@
 /** Makes the runtimes that buffer their output to a pipe write each line at once. A signal would end them with the lines unwritten. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { unbufferedVariables } from '../../../run/processes/unbuffered.ts';
 
 const stdbufMs = 5_000;

@@ -1,6 +1,7 @@
 /** Finds the variables in the requests of a scenario that are not set. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+
 import type { Problem } from '../../../base/files/problem.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import type { RunPlan } from '../../../run/project/plan.ts';
 import { settingsEnv } from '../../../run/project/process-settings.ts';
 import { requestVariables } from '../../../supervisor/ready/request.ts';

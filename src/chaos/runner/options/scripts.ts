@@ -1,7 +1,7 @@
 /** Reads the scripts that a command names. */
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { shellWords } from '../../../base/shell-word.ts';
+import { shellWords } from '../../../base/shell/shell-word.ts';
 import { tryOr } from '../../../base/try-or.ts';
 
 const scriptBytesMax = 256 * 1024;

@@ -1,9 +1,9 @@
 /** Collects the secrets of a scenario from the plan of its run. */
 
 import { unescape as decodePercents } from 'node:querystring';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { Redactor } from '../../../base/redactor.ts';
-import { assignmentsIn, credentialFieldsIn, isSecretName, passwordsIn } from '../../../base/shown-url.ts';
+import { Redactor } from '../../../base/notices/redactor.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { assignmentsIn, credentialFieldsIn, isSecretName, passwordsIn } from '../../../base/text/shown-url.ts';
 import { headlessOptions } from '../../../run/headless.ts';
 import { planRun, type RunPlan } from '../../../run/project/plan.ts';
 import { environmentsOf } from '../../../run/project/process-settings.ts';

@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
-import { expand } from '../../../base/expand.ts';
+import { expand } from '../../../base/shell/expand.ts';
 import type { ClusterAddress } from '../../../run/etcd/first-cluster.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';

@@ -3,7 +3,7 @@
  * further value is written until then, because a later change would hide a missed one.
  */
 import type { Clock } from '../../../base/ports.ts';
-import { quoted } from '../../../base/shortened.ts';
+import { quoted } from '../../../base/text/shortened.ts';
 import type { AttemptFailure, AttemptResult } from '../../../supervisor/ready/check.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';
 import { pause } from '../waits.ts';

@@ -1,5 +1,5 @@
 /** Counts what a probe has observed before, during and after the faults. Pure. */
-import { bisect } from '../../../base/bisect.ts';
+import { bisect } from '../../../base/algorithms/bisect.ts';
 import type { Coverage, Requirement } from '../../history/coverage.ts';
 import type { FaultPeriod, Span } from '../../result/result.ts';
 import type { TimedAttempt } from '../context/timed-attempt.ts';

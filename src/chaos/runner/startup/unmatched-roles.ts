@@ -1,6 +1,6 @@
 /** Explains a declared cluster without a leader whose members give responses that no pattern of a role matches. Pure. */
-import { listed } from '../../../base/english.ts';
-import { quoted } from '../../../base/shortened.ts';
+import { listed } from '../../../base/text/english.ts';
+import { quoted } from '../../../base/text/shortened.ts';
 
 /** Members may respond with other words while they start or campaign, so the hint waits for so long. */
 export const unmatchedGraceMs = 5_000;

@@ -1,11 +1,11 @@
 /** The steps `run` and `etcdctl`. */
 
 import { join } from 'node:path';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { qualifier } from '../../../base/qualifier.ts';
+import { qualifier } from '../../../base/notices/qualifier.ts';
 import { ok, type Result } from '../../../base/result.ts';
-import { parseShell, type ShellCommand } from '../../../base/shell-syntax.ts';
-import { shellWord } from '../../../base/shell-word.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { parseShell, type ShellCommand } from '../../../base/shell/shell-syntax.ts';
+import { shellWord } from '../../../base/shell/shell-word.ts';
 import { defaultAddressRefusal } from '../../../run/isolation/files/rules.ts';
 import { sharesAllData } from '../../../run/isolation/policy/consent.ts';
 import { isOfService } from '../../../run/isolation/routing/test-env.ts';

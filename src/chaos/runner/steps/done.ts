@@ -1,7 +1,7 @@
 /** The result of one step, before it has its place among the results of the scenario. */
 
 import { invariant } from '../../../base/assert.ts';
-import type { Qualifier } from '../../../base/qualifier.ts';
+import type { Qualifier } from '../../../base/notices/qualifier.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
 import { excuseMissedProgress } from '../context/missed-progress.ts';
 import type { StepContext } from '../context/step-context.ts';

@@ -1,6 +1,7 @@
 /** The step `fault`: waits for the roles that it names, injects it, and waits for its effect. */
+
+import { qualifier } from '../../../base/notices/qualifier.ts';
 import type { Clock } from '../../../base/ports.ts';
-import { qualifier } from '../../../base/qualifier.ts';
 import { err, type Result } from '../../../base/result.ts';
 import { isSeenGap } from '../../../faults/links/link-gaps.ts';
 import { roleIn } from '../../../faults/model/target-resolver.ts';

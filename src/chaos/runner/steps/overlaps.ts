@@ -2,7 +2,7 @@
  * Notices a fault that has begun so late that another fault, which the late fault was written to overlap, was already
  * over. Pure.
  */
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 
 /** A step that has injected faults. The step's times are on the clock of the run. */

@@ -20,7 +20,7 @@
  * Stalls of the machine count toward no limit. If they took a quarter of a wait, its failure is inconclusive.
  */
 
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import { timerMax } from '../../../faults/elections/election.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';

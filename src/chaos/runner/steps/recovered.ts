@@ -1,6 +1,6 @@
 /** The step `wait: recovered`, after which the next fault meets a whole application. */
 
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import { readinessNow } from '../../../run/processes/ready.ts';
 import type { Run } from '../../../run/run.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';

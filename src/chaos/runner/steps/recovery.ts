@@ -1,6 +1,6 @@
 /** Checks that the cluster and the application come back after the last heal. */
 
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import { readinessNow } from '../../../run/processes/ready.ts';
 import { clusterNameOf, followedLeaders } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';

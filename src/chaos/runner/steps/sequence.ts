@@ -1,6 +1,7 @@
 /** Carries out a `sequence`: steps that steer a Raft into one state, and start again if that state is not reached. */
-import { counted } from '../../../base/english.ts';
+
 import { err, ok, type Result } from '../../../base/result.ts';
+import { counted } from '../../../base/text/english.ts';
 import type { MemberReports } from '../../../faults/elections/contest.ts';
 import { timerMax } from '../../../faults/elections/election.ts';
 import { type FailoverSample, timeoutFromFailovers } from '../../../faults/elections/election-time.ts';

@@ -1,5 +1,5 @@
 /** Decides how long the application is watched after the last heal, by default: until its connections have resumed, and a moment longer. */
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
 import { isPartition } from '../../../supervisor/observe/links.ts';
 import { isEtcd, type Participant } from '../../../supervisor/participant.ts';

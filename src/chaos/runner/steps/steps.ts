@@ -1,9 +1,9 @@
 /** Executes the steps of a scenario, and records the result of each. */
 
 import { invariant, unreachable } from '../../../base/assert.ts';
-import { listed } from '../../../base/english.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { ok, type Result } from '../../../base/result.ts';
+import { listed } from '../../../base/text/english.ts';
 import { groupIn } from '../../../faults/model/target-resolver.ts';
 import { targetsOf } from '../../../faults/planning/plan.ts';
 import { type FaultCommand, isInjection, verbOf } from '../../../faults/table.ts';

@@ -1,5 +1,5 @@
 /** Keeps the fault of a step with `until: failover`, and says what the cluster has done meanwhile. */
-import { qualifier } from '../../../base/qualifier.ts';
+import { qualifier } from '../../../base/notices/qualifier.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { fromUnixMs } from '../../clock.ts';
 import type { Failover } from '../clusters/failovers.ts';

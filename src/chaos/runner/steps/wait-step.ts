@@ -1,5 +1,5 @@
 /** The step `wait` for a state of the whole run, such as `caught-up`. */
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import {
   followedLeaders,
   milestoneCheck,

@@ -3,8 +3,8 @@
  * passes if its client has since moved to the members' own addresses, as etcd's Go client does with AutoSyncInterval.
  */
 
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
 import type { Clock } from '../../../base/ports.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
 import type { Call } from '../../../faults/proxy/proxy.ts';
 import type { Run } from '../../../run/run.ts';

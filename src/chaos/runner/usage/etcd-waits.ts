@@ -1,6 +1,7 @@
 /** `awaitEtcd`: a fault waits for the application's calls, watches and leases, and these must return after it. */
-import { listed } from '../../../base/english.ts';
+
 import { err, ok, type Result } from '../../../base/result.ts';
+import { listed } from '../../../base/text/english.ts';
 import { type EtcdUse, lastingMs } from '../../../faults/model/etcd-use.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { watchEventsCount } from '../../etcd-uses.ts';

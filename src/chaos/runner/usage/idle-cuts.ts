@@ -3,7 +3,7 @@
  * a scenario also passes when its probes have stopped using the link.
  */
 
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import type { Link } from '../../../faults/model/link-backend.ts';
 import { endsOf, namesOf } from '../../../faults/model/link-resolver.ts';
 import { isPartition } from '../../../supervisor/observe/links.ts';

@@ -1,5 +1,5 @@
 /** Explains a probe that has never succeeded by the processes that have not reached etcd, which no longer limit mends. */
-import { listed } from '../../../base/english.ts';
+import { listed } from '../../../base/text/english.ts';
 import type { Run } from '../../../run/run.ts';
 import { isEtcd } from '../../../supervisor/participant.ts';
 import type { CheckReport } from '../../result/result.ts';

@@ -1,7 +1,7 @@
 /** What a command-line program needs of its process, as an interface, so that tests run many command lines in one process. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 
-/** Any text may contain bytes that are not UTF-8, see base/byte-text.ts. */
+/** Any text may contain bytes that are not UTF-8, see base/text/byte-text.ts. */
 export interface Host {
   /** The words after the program's name. */
   readonly words: readonly string[];

@@ -3,8 +3,8 @@ import { read } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { bytesOfText, textOfBytes } from '../../../base/byte-text.ts';
 import { errnoCode } from '../../../base/go/errno.ts';
+import { bytesOfText, textOfBytes } from '../../../base/text/byte-text.ts';
 
 const lineFeed = 0x0a;
 /** How long to wait for a descriptor that another program has made non-blocking. */

@@ -1,11 +1,11 @@
 /** Runs a program for this process: with its words, environment, input, output and signals. */
 import { readFileSync, write as writeInBackground, writeSync } from 'node:fs';
 import { isatty, ReadStream } from 'node:tty';
-import { bytesOfText, textOfBytes } from '../../../base/byte-text.ts';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { extraCaVariable, extraCaVariableAside } from '../../../base/extra-ca-variable.ts';
 import { errnoCode, errnoText } from '../../../base/go/errno.ts';
 import { launch } from '../../../base/launch/handover.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { bytesOfText, textOfBytes } from '../../../base/text/byte-text.ts';
 import type { CommandEnd, Host } from './host.ts';
 import { inheritedDescriptors, type OpenFiles, openFiles } from './inherited-descriptors.ts';
 import { InputLines, lineByBytes } from './input-lines.ts';

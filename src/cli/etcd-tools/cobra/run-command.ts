@@ -2,11 +2,11 @@
 import { type IOType, spawn } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { errnoText } from '../../../base/go/errno.ts';
 import { goQuote } from '../../../base/go/quote.ts';
 import { ignoring } from '../../../base/launch/ignoring.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { isProgram, startOf } from '../../../supervisor/process/direct-command.ts';
 import type { CommandEnd } from './host.ts';
 

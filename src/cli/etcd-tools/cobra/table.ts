@@ -1,6 +1,6 @@
 /** Draws tables as the Go package tablewriter does for etcd's tools. Pure. */
 
-import { displayWidth } from '../../../base/display-width.ts';
+import { displayWidth } from '../../../base/text/display-width.ts';
 import type { Release } from '../../../etcd/releases.ts';
 
 interface Look {

@@ -1,9 +1,10 @@
 /** Reads the conditions of `etcdctl txn`, such as mod("key") > "0". */
-import { bytesOfText } from '../../../base/byte-text.ts';
+
 import { safeNumber } from '../../../base/cobra/flags.ts';
 import { goQuote } from '../../../base/go/quote.ts';
 import { goUnquote } from '../../../base/go/unquote.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { bytesOfText } from '../../../base/text/byte-text.ts';
 import { compareResult, compareTarget } from '../../../etcd/proto/etcdserverpb-kv.ts';
 import type { TxnRequestMessage } from '../../../etcd/proto/etcdserverpb-kv-tables.ts';
 import { parseSigned } from './numbers.ts';

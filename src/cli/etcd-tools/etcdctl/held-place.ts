@@ -2,8 +2,9 @@
  * A lock that this process holds, or an election that it has won. Both are a key that lives as long as a lease, which is kept alive
  * meanwhile. `src/server/concurrency` knows how to get it.
  */
-import { bytesOfText } from '../../../base/byte-text.ts';
+
 import { err, type Result } from '../../../base/result.ts';
+import { bytesOfText } from '../../../base/text/byte-text.ts';
 import { cancelledFailure, errorText } from '../../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../../etcd/client/etcd-client.ts';
 import { LeaseKeeper } from '../../../etcd/client/lease-keeper.ts';

@@ -2,9 +2,9 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ParsedFlags } from '../../../base/cobra/parse-flags.ts';
-import { Duration } from '../../../base/duration.ts';
 import { errnoCode, errnoText } from '../../../base/go/errno.ts';
 import { goQuote } from '../../../base/go/quote.ts';
+import { Duration } from '../../../base/text/duration.ts';
 import { systemClock } from '../../../server/http2/clock.ts';
 import type { Backend } from '../../../server/storage/backend/backend.ts';
 import { openBackend, pageSumsPath } from '../../../server/storage/backend/open.ts';

@@ -1,6 +1,6 @@
 /** Prints what etcdutl finds, in each of etcd's output formats. Pure. */
 
-import { humanBytes } from '../../../base/human-bytes.ts';
+import { humanBytes } from '../../../base/text/human-bytes.ts';
 import type { Release } from '../../../etcd/releases.ts';
 import type { KvHash } from '../../../server/mvcc/store-types.ts';
 import { exitCode, Failure } from '../cobra/failure.ts';

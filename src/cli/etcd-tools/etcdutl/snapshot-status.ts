@@ -1,8 +1,9 @@
 /** `etcdutl snapshot status`: what a snapshot contains, and whether it is sound. */
-import { textOfBytes } from '../../../base/byte-text.ts';
-import { crc32c } from '../../../base/crc32c.ts';
+
+import { crc32c } from '../../../base/algorithms/crc32c.ts';
 import { errnoCode } from '../../../base/go/errno.ts';
 import { goQuote } from '../../../base/go/quote.ts';
+import { textOfBytes } from '../../../base/text/byte-text.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
 import { keyValue } from '../../../etcd/proto/mvccpb.ts';
 import { isBucketKey, isTombstoneKey, mainOf } from '../../../server/mvcc/revision.ts';

@@ -1,6 +1,7 @@
 /** Decodes a stream of etcd's messages, over gRPC or through the JSON gateway. Pure. */
-import { parseObject } from '../../../base/json-check.ts';
-import { finish } from '../../../base/work.ts';
+
+import { finish } from '../../../base/async/work.ts';
+import { parseObject } from '../../../base/json/json-check.ts';
 import { MessageAssembler } from '../../../etcd/grpc/framing.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
 import { readJson } from '../../../etcd/proto/json.ts';

@@ -1,5 +1,5 @@
 /** Reads the writes of etcd's Put, DeleteRange and Txn, over gRPC and through the JSON gateway. Pure. */
-import { finish } from '../../../base/work.ts';
+import { finish } from '../../../base/async/work.ts';
 import { declaredLength, prefixBytes } from '../../../etcd/grpc/framing.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
 import type { DeleteRangeRequest, PutRequest } from '../../../etcd/proto/etcdserverpb-kv.ts';

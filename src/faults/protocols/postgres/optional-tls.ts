@@ -1,5 +1,5 @@
 /** Declines PostgreSQL's optional TLS on one connection, and notices if either side insists on TLS. Pure. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 
 const sslRequest = Buffer.from([0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f]);
 /** The response of a server without TLS. */

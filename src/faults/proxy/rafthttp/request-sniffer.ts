@@ -2,7 +2,7 @@
  * Finds out what a caller wants, one request at a time, because rafthttp sends requests of different kinds on the same connection. The
  * bytes come out as they went in. Pure.
  */
-import { Http1Error, type Http1Head, Http1Parser } from '../../../base/http1-parser.ts';
+import { Http1Error, type Http1Head, Http1Parser } from '../../../base/http/http1-parser.ts';
 import type { ConnectionKind } from '../link-policy.ts';
 import type { StreamType } from './raft-frames.ts';
 

@@ -2,7 +2,7 @@
  * The response to a request for a stream: a head, then Raft messages in HTTP chunks until the connection ends. The chunks are cut again
  * along whole messages, so that a message can be left out. Anything that is not such a response passes unchanged. Pure.
  */
-import { Http1Error, Http1Parser } from '../../../base/http1-parser.ts';
+import { Http1Error, Http1Parser } from '../../../base/http/http1-parser.ts';
 import { type Framed, RaftFrames, type StreamType } from './raft-frames.ts';
 import { headBytesMax } from './request-sniffer.ts';
 

@@ -1,6 +1,6 @@
 /** Sends each launcher the cuts of its process, and keeps its reports. `tap-cuts.c` is the other side. */
 import type { Socket } from 'node:net';
-import { within } from '../../../base/within.ts';
+import { within } from '../../../base/async/within.ts';
 import type { Link } from '../../model/link-backend.ts';
 
 type Protocol = 'tcp' | 'udp';

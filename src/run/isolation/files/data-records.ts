@@ -5,9 +5,9 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { replaceFile } from '../../../base/files/replace-file.ts';
-import { parseObject } from '../../../base/json-check.ts';
+import { parseObject } from '../../../base/json/json-check.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { stateHomeOf } from '../../../supervisor/control/origin.ts';
 import { controlFolder, procfileIdentity, realPath } from '../../../supervisor/control/path.ts';
 import { knownClustersFolder } from '../../../supervisor/etcd/known-clusters.ts';

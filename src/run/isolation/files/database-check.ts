@@ -6,8 +6,9 @@
  * 2. Before a container starts, if the container mounts it.
  * 3. At each `look`, from the files that the processes have open for writing. The first look also finds files that were closed again.
  */
+
+import type { Qualifier } from '../../../base/notices/qualifier.ts';
 import { isWithin } from '../../../base/paths.ts';
-import type { Qualifier } from '../../../base/qualifier.ts';
 import { system } from '../../../base/system/system.ts';
 import { resolveLinks } from '../../../faults/disk/folder.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';

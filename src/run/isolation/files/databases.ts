@@ -3,9 +3,9 @@
 import { closeSync, lstatSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { isWithin } from '../../../base/paths.ts';
-import { assignmentsIn } from '../../../base/shown-url.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { assignmentsIn } from '../../../base/text/shown-url.ts';
 import { tryOr } from '../../../base/try-or.ts';
 import { resolveLinks } from '../../../faults/disk/folder.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';

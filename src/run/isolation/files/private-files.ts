@@ -7,11 +7,11 @@
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { isAbsolute, join, relative } from 'node:path';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
 import { isWithin } from '../../../base/paths.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
-import { shellWord } from '../../../base/shell-word.ts';
-import { withAssignments } from '../../../base/shown-url.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { shellWord } from '../../../base/shell/shell-word.ts';
+import { withAssignments } from '../../../base/text/shown-url.ts';
 import { resolveLinks } from '../../../faults/disk/folder.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';

@@ -7,9 +7,9 @@
  */
 
 import { relative } from 'node:path';
-import type { Notice } from '../../../base/notice.ts';
+import type { Notice } from '../../../base/notices/notice.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
 import { isWithin } from '../../../base/paths.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
 import { ciRemedy } from '../policy/consent.ts';
 
 export interface EtcdFolder {

@@ -4,7 +4,7 @@
  * Example: `start` runs `web` on port 5000, and the test runs it on 7300. A probe of port 5000 passes while the test's
  * `web` is dead.
  */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { expanded } from '../../../supervisor/etcd/endpoint.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
 import type { Check } from '../../../supervisor/ready/check.ts';

@@ -1,5 +1,5 @@
 /** Recognizes the outside servers that a test may use without consent, because they keep no data of the application. Pure. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { isLocalhost } from '../../../supervisor/services/connection-string.ts';
 import { addressesIn } from '../../../supervisor/services/moved-addresses.ts';
 

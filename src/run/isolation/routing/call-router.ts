@@ -1,5 +1,5 @@
 /** Carries out the policy's decision on each call of a test: the call goes to its server, to a replacement, or nowhere. */
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
 import type { CallVerdict } from '../../../faults/proxy/tap/call-judge.ts';
 import { type Participant, unrelayedCaller } from '../../../supervisor/participant.ts';
 import type { Target } from '../../../supervisor/ports/quiet-check.ts';

@@ -2,9 +2,10 @@
  * Notices when a test reaches the development copy of one of its own entries. A scenario's faults then hit a server that nobody uses. Without
  * the tap, it also has the other open connections of a test's processes judged.
  */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { pause } from '../../../base/pause.ts';
-import { SerialQueue } from '../../../base/serial-queue.ts';
+
+import { pause } from '../../../base/async/pause.ts';
+import { SerialQueue } from '../../../base/async/serial-queue.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import type { Check } from '../../../supervisor/ready/check.ts';
 import { isLocalhost } from '../../../supervisor/services/connection-string.ts';

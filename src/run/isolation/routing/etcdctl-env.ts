@@ -9,9 +9,10 @@
  *   etcdctl --endpoints other:2379 get a       reaches other
  *   ETCDCTL_ENDPOINTS=dev:2379 etcdctl get a   reaches dev
  */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+
 import { isNode } from '../../../base/launch/node.ts';
-import { shellWord } from '../../../base/shell-word.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { shellWord } from '../../../base/shell/shell-word.ts';
 import { testEndpointsVariable } from '../../../etcd/member-endpoint.ts';
 import { findOnPath } from '../../../supervisor/etcd/binary.ts';
 import { endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';

@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { ok } from '../../../base/result.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { system } from '../../../base/system/system.ts';
 import { dotenvFiles } from '../../../supervisor/env-file/rules.ts';
 import { runsEtcdMember } from '../../../supervisor/etcd/endpoint.ts';

@@ -1,6 +1,6 @@
 /** Ends a test whose process needs a port at which `start` runs the same entry. That is a mistake of the set-up, and no failure of the application. */
 import { relative } from 'node:path';
-import { qualifier } from '../../../base/qualifier.ts';
+import { qualifier } from '../../../base/notices/qualifier.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
 import { procfileLocation, type RunOptions } from '../../options.ts';
 import { readProcfile } from '../../project/read-procfile.ts';

@@ -3,7 +3,7 @@
  * the line `CALLER<TAB>HOST<TAB>PORT` or `CALLER<TAB>PATH`. The response is the line `direct`, `refuse`, a port of 127.0.0.1, or a path.
  */
 import { dirname, resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import type { CallJudge } from '../../../faults/proxy/tap/call-judge.ts';
 import { realPath } from '../../../supervisor/control/path.ts';
 import { localAddressesOf } from '../../../supervisor/services/network.ts';

@@ -1,5 +1,5 @@
 /** Leads programs to the replacements by their variables, as far as the tap does not. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { type Move, movedVariables, type SocketMove } from '../../../supervisor/services/moved-addresses.ts';
 import { protocolOfScheme } from '../../../supervisor/services/protocols.ts';
 import type { ServiceVariables } from '../../../supervisor/services/service.ts';

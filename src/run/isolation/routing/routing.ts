@@ -1,6 +1,7 @@
 /** How the calls of a test's programs get to the policy, and from there to their servers. A test has one routing for its processes, and one for its commands. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import type { Qualifier } from '../../../base/qualifier.ts';
+
+import type { Qualifier } from '../../../base/notices/qualifier.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import type { CommandGuard } from '../../../supervisor/process/launcher.ts';
 import type { CallerRole } from '../policy/policy.ts';
 import type { RefusedServer } from '../servers/refusals.ts';

@@ -1,5 +1,5 @@
 /** The one list of a test's addresses, and which of them a plain etcdctl reaches. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { endpointsValue, proxyAddress, runsEtcdMember } from '../../../supervisor/etcd/endpoint.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
 import { assignedPorts, checkedAddresses } from '../../../supervisor/ready/checked-addresses.ts';

@@ -1,8 +1,8 @@
 /** Gives a replacement to the servers that a test is known to use before its start, or a closed port if they are down. */
 import { statSync } from 'node:fs';
-import { listed } from '../../../base/english.ts';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { listed } from '../../../base/text/english.ts';
 import { tryOr } from '../../../base/try-or.ts';
 import { dependenciesOf } from '../../../supervisor/config/settings.ts';
 import type { Address } from '../../../supervisor/participant.ts';

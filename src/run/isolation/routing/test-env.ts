@@ -1,8 +1,8 @@
 /** Gives the processes and commands of a test the variables that lead `etcdctl` and `clusterctl` to that test. */
 
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
-import { shownUrl } from '../../../base/shown-url.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { shownUrl } from '../../../base/text/shown-url.ts';
 import { testEndpointsVariable } from '../../../etcd/member-endpoint.ts';
 import { endpointsValue, endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';
 import type { Spec } from '../../../supervisor/plan.ts';

@@ -2,7 +2,7 @@
  * Lets a clusterctl command inside a test recognize the test's own `-f` or `--members`. Inside `test -f Procfile.dev`,
  * `fault -f Procfile.dev kill db` means the test, and not the development run of that file.
  */
-import { parseObject } from '../../../base/json-check.ts';
+import { parseObject } from '../../../base/json/json-check.ts';
 import { testFlagsVariable, testOf } from '../../../supervisor/control/origin.ts';
 import { procfileIdentity, realPath, type Source } from '../../../supervisor/control/path.ts';
 import { procfileOf, type RunOptions } from '../../options.ts';

@@ -3,8 +3,8 @@
  * denies all other clients what the policy does not allow.
  */
 import { resolve } from 'node:path';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import type { CommandGuard } from '../../../supervisor/process/launcher.ts';
 import { formatAddress, isLocalhost } from '../../../supervisor/services/connection-string.ts';
 import { storeAtPort } from '../../../supervisor/services/protocols.ts';

@@ -3,8 +3,8 @@
  * The test may start its own server at either address. So a closed port stays free until something listens at the original address.
  * It then becomes a replacement, which passes a connection on if the policy allows it.
  */
-import { pause } from '../../../base/pause.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { pause } from '../../../base/async/pause.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
 import { answers } from '../../../base/system/bind.ts';
 import type { Address } from '../../../supervisor/participant.ts';
 import { releasePort } from '../../../supervisor/ports/claims.ts';

@@ -1,5 +1,5 @@
 /** Reads the address and the login of a database from a framework's configuration, without running its Ruby or Python. Pure. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import type { Target } from '../../../supervisor/ports/quiet-check.ts';
 import { isLocalhost } from '../../../supervisor/services/connection-string.ts';
 

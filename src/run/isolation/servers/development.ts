@@ -1,5 +1,5 @@
 /** Finds the runs of `clusterctl start` that this user has, and asks what those runs use. Without such a run, this only reads folders. */
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
 import { system } from '../../../base/system/system.ts';
 import { askSupervisor, mayListen } from '../../../supervisor/control/client.ts';
 import { awaitRenewals } from '../../../supervisor/control/living-runs.ts';

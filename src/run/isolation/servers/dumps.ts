@@ -3,9 +3,9 @@
  * they tell it what else they have had to copy. Passwords stay in memory and in pipes.
  */
 import { closeSync, writeSync } from 'node:fs';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { SerialQueue } from '../../../base/async/serial-queue.ts';
 import { ok, type Result } from '../../../base/result.ts';
-import { SerialQueue } from '../../../base/serial-queue.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { tryOr } from '../../../base/try-or.ts';
 import type { Development, Dump, Login, Logins } from './kind.ts';
 import { kinds } from './kinds.ts';

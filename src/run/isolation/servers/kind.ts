@@ -1,7 +1,7 @@
 /** What a kind of private server consists of. Each has a folder, and a row in `kinds.ts`. */
 import type { Socket } from 'node:net';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Result } from '../../../base/result.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import type { Address } from '../../../supervisor/participant.ts';
 import type { privateSchemes } from '../../project/implicit-services.ts';
 import type { ServerProcess, ServerTemplate } from './server-process.ts';

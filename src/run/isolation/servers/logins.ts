@@ -1,7 +1,7 @@
 /** Collects the logins that the files have for a server. Pure. */
 import { unescape as decodePercents } from 'node:querystring';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { schemeOf } from '../../../supervisor/services/connection-string.ts';
 import { protocolOfScheme, protocolsOfVariable } from '../../../supervisor/services/protocols.ts';
 import type { Login, Logins } from './kind.ts';

@@ -1,6 +1,6 @@
 /** Finds the stores and mail servers that the files of a test name, on any machine. Contacts nothing. Pure. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { assignmentsIn } from '../../../base/shown-url.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
+import { assignmentsIn } from '../../../base/text/shown-url.ts';
 import { portsOf } from '../../../supervisor/config/ports.ts';
 import type { Address } from '../../../supervisor/participant.ts';
 import {

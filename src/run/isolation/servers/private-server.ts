@@ -1,6 +1,7 @@
 /** One private server of any kind. It starts when its files say enough, or else when its first client has brought a login. */
+
+import { SerialQueue } from '../../../base/async/serial-queue.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { SerialQueue } from '../../../base/serial-queue.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { releasePort } from '../../../supervisor/ports/claims.ts';
 import { type DumpRequest, dumpOf, observeLogin, withObserved } from './dumps.ts';

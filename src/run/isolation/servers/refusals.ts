@@ -1,7 +1,8 @@
 /** The blockers with which a test is refused for a server, and the settings that give consent. Pure. */
-import { listed } from '../../../base/english.ts';
-import { plainText } from '../../../base/plain-text.ts';
-import { type Qualifier, qualifier } from '../../../base/qualifier.ts';
+
+import { type Qualifier, qualifier } from '../../../base/notices/qualifier.ts';
+import { listed } from '../../../base/text/english.ts';
+import { plainText } from '../../../base/text/plain-text.ts';
 import { mail, protocolAtPort, storeOfSocket } from '../../../supervisor/services/protocols.ts';
 import { ciRemedy } from '../policy/consent.ts';
 import type { ServerKind } from './kind.ts';

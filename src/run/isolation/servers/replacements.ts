@@ -5,9 +5,9 @@
 import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { finished } from 'node:stream/promises';
-import { qualifier } from '../../../base/qualifier.ts';
+import { within } from '../../../base/async/within.ts';
+import { qualifier } from '../../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { within } from '../../../base/within.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
 import { type Address, unrelayedCaller } from '../../../supervisor/participant.ts';
 import type { Target } from '../../../supervisor/ports/quiet-check.ts';

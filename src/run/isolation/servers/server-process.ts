@@ -5,10 +5,10 @@ import { constants as osConstants } from 'node:os';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
+import { within } from '../../../base/async/within.ts';
 import { errnoCode } from '../../../base/go/errno.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { tryOr } from '../../../base/try-or.ts';
-import { within } from '../../../base/within.ts';
 import type { Address } from '../../../supervisor/participant.ts';
 import {
   type Child,

@@ -1,5 +1,5 @@
 /** The servers of this machine that the user lets a test use as they are. Consent is for a host and a port, or for a unix socket. */
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../base/shell/environment-variables.ts';
 import { effective } from '../../../supervisor/env-file/merge.ts';
 import type { Address } from '../../../supervisor/participant.ts';
 import { usesContainers } from '../../../supervisor/ready/container-command.ts';

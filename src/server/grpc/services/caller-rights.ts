@@ -7,7 +7,7 @@
  * Hot path: while authentication is off, a call costs a look at a boolean.
  */
 import { createHash } from 'node:crypto';
-import type { Caller } from '../../../base/caller.ts';
+import type { Caller } from '../../../base/async/caller.ts';
 import { ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { AuthInfo } from '../../../etcd/proto/raft-internal.ts';

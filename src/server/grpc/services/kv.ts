@@ -4,8 +4,8 @@
  */
 
 import { invariant, unreachable } from '../../../base/assert.ts';
+import type { Work } from '../../../base/async/work.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import type { Work } from '../../../base/work.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
 import type { PutRequest, RangeRequest, RangeResponse, TxnRequest } from '../../../etcd/proto/etcdserverpb-kv.ts';

@@ -4,9 +4,9 @@
  */
 
 import { invariant } from '../../../base/assert.ts';
-import type { Caller } from '../../../base/caller.ts';
+import type { Caller } from '../../../base/async/caller.ts';
 import { err, type Result } from '../../../base/result.ts';
-import { shortened } from '../../../base/shortened.ts';
+import { shortened } from '../../../base/text/shortened.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import { type AuthenticateRequest, internalAuthenticateRequest } from '../../../etcd/proto/etcdserverpb-auth.ts';
 import { internalField } from '../../../etcd/proto/raft-internal.ts';

@@ -1,7 +1,7 @@
 /** etcdserverpb.Maintenance: this member's status, its hashes, and the cluster's alarms. */
 
 import { invariant } from '../../../base/assert.ts';
-import type { Caller } from '../../../base/caller.ts';
+import type { Caller } from '../../../base/async/caller.ts';
 import { err, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import {

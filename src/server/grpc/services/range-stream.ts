@@ -5,9 +5,9 @@
  * The store keeps nothing for a client that does not read: a compaction past the call's revision ends it with an error, as in etcd.
  */
 
-import { RevocableCaller } from '../../../base/caller.ts';
+import { RevocableCaller } from '../../../base/async/caller.ts';
+import type { Work } from '../../../base/async/work.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import type { Work } from '../../../base/work.ts';
 import { type RpcError, statusCode } from '../../../etcd/grpc/status.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
 import { type RangeRequest, sortOrder, sortTarget } from '../../../etcd/proto/etcdserverpb-kv.ts';

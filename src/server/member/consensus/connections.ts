@@ -1,6 +1,6 @@
 /** The members to which this one is connected, and since when. */
 
-import { quorumOf } from '../../../base/quorum.ts';
+import { quorumOf } from '../../../base/algorithms/quorum.ts';
 import type { MemberRecord } from '../../cluster/member.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import type { PeerLinks } from '../peers.ts';

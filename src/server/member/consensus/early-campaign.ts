@@ -4,8 +4,9 @@
  * and a lower id. A rival's request arrives before its grant, so this works at any latency. The election timer keeps
  * running, and takes over if the campaign fails. See docs/internals/design/0002-fail-over-without-timers.md.
  */
+
+import { quorumOf } from '../../../base/algorithms/quorum.ts';
 import type { Clock, Timer } from '../../../base/ports.ts';
-import { quorumOf } from '../../../base/quorum.ts';
 import { type Message, messageType } from '../../../etcd/proto/raftpb.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import type { Connections } from './connections.ts';

@@ -2,9 +2,10 @@
  * Elections that this member starts without waiting for its timer: at the start, and when a leader dies or stalls. Raft's timers serve only
  * liveness, so this changes only how fast a leader is found.
  */
-import { Duration } from '../../../base/duration.ts';
+
+import { quorumOf } from '../../../base/algorithms/quorum.ts';
 import type { Timer } from '../../../base/ports.ts';
-import { quorumOf } from '../../../base/quorum.ts';
+import { Duration } from '../../../base/text/duration.ts';
 import { type Message, messageType } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Environment } from '../ports.ts';

@@ -1,7 +1,7 @@
 /**
  * Notices when this member, as leader, sends heartbeats late (etcd's contention.TimeoutDetector). Followers that get none hold an election.
  */
-import { Duration } from '../../../base/duration.ts';
+import { Duration } from '../../../base/text/duration.ts';
 import { type Message, messageType } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Environment } from '../ports.ts';

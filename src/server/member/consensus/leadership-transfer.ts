@@ -2,9 +2,9 @@
  * Transfers leadership (Raft thesis §3.10; etcd server/etcdserver/server.go, MoveLeader and TryTransferLeadershipOnShutdown), either to the
  * voter that a client names, or before this member stops.
  */
-import type { Caller } from '../../../base/caller.ts';
-import { Duration } from '../../../base/duration.ts';
+import type { Caller } from '../../../base/async/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { Duration } from '../../../base/text/duration.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Membership } from '../../cluster/membership.ts';

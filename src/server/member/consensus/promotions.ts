@@ -2,7 +2,7 @@
  * Promotes learners for the clients of any member (etcd server/etcdserver/server.go, PromoteMember). Only the leader can decide on that, so
  * other members ask it. During an election they wait for the next one.
  */
-import { type Caller, RevocableCaller } from '../../../base/caller.ts';
+import { type Caller, RevocableCaller } from '../../../base/async/caller.ts';
 import type { Timer } from '../../../base/ports.ts';
 import { err } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';

@@ -3,8 +3,8 @@
  * checks them, proposes them, and waits for their outcome.
  */
 
-import type { Caller } from '../../../base/caller.ts';
-import { quorumOf } from '../../../base/quorum.ts';
+import { quorumOf } from '../../../base/algorithms/quorum.ts';
+import type { Caller } from '../../../base/async/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import { type ConfChange, type ConfChangeType, confChangeType } from '../../../etcd/proto/raftpb.ts';

@@ -5,8 +5,8 @@
  * a start. Raft is then given a snapshot that describes exactly the database. So it never asks for entries that the database holds already,
  * it knows the voters as of that entry, and the log on disk continues where the database ends, whenever power fails.
  */
-import { Duration } from '../../../base/duration.ts';
-import { humanBytes } from '../../../base/human-bytes.ts';
+import { Duration } from '../../../base/text/duration.ts';
+import { humanBytes } from '../../../base/text/human-bytes.ts';
 import { type ConfState, type Message, messageType, type Snapshot } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { readDatabaseFile } from '../../storage/backend/read-file.ts';

@@ -6,9 +6,9 @@
  * Hot path: a request costs no more than its encoded entry and its place in Proposals.
  */
 
-import type { Caller } from '../../../base/caller.ts';
-import { humanBytes } from '../../../base/human-bytes.ts';
+import type { Caller } from '../../../base/async/caller.ts';
 import { err, type Result } from '../../../base/result.ts';
+import { humanBytes } from '../../../base/text/human-bytes.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
 import { alarmType } from '../../../etcd/proto/etcdserverpb-maintenance.ts';

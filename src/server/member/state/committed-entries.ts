@@ -5,8 +5,8 @@
  * Hot path: there is one call per batch. Per entry, nothing is allocated except what the entry itself needs.
  */
 
+import type { Work } from '../../../base/async/work.ts';
 import type { Clock } from '../../../base/ports.ts';
-import type { Work } from '../../../base/work.ts';
 import type { InternalBody } from '../../../etcd/proto/raft-internal.ts';
 import { type ConfChange, type Entry, entryType } from '../../../etcd/proto/raftpb.ts';
 import { Applier, type ApplyResult } from '../../apply/applier.ts';

@@ -3,8 +3,8 @@
  * left. On all other members it only updates the counters. `lease/primary.ts` makes the decisions.
  */
 
+import type { Work } from '../../../base/async/work.ts';
 import type { Timer } from '../../../base/ports.ts';
-import type { Work } from '../../../base/work.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import {
   type LeaseTimeToLiveRequest,

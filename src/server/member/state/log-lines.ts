@@ -1,6 +1,6 @@
 /** Lines that etcd's users look for in the log at a start and during maintenance, with etcd's fields. */
 
-import { humanBytes } from '../../../base/human-bytes.ts';
+import { humanBytes } from '../../../base/text/human-bytes.ts';
 import { confChangeType, entryType } from '../../../etcd/proto/raftpb.ts';
 import { confChange } from '../../../etcd/proto/raftpb-tables.ts';
 import { defaultQuotaBytes } from '../../apply/quota.ts';

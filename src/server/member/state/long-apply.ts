@@ -2,7 +2,7 @@
  * Applies an entry that takes long because it concerns many keys. The work pauses between slices, and all later entries wait. Nobody sees
  * what is done so far: its writes have the next revision, and no mark allows them to be committed.
  */
-import type { Work } from '../../../base/work.ts';
+import type { Work } from '../../../base/async/work.ts';
 import type { Slices } from './slices.ts';
 
 export class LongApply<T> {

@@ -1,7 +1,7 @@
 /** Reads of many keys. They pause while others are served, and their result is that of a single moment. */
-import type { Caller } from '../../../base/caller.ts';
+import type { Caller } from '../../../base/async/caller.ts';
+import { giveUp, type Work } from '../../../base/async/work.ts';
 import { err, type Result } from '../../../base/result.ts';
-import { giveUp, type Work } from '../../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { KvStore } from '../../mvcc/store.ts';
 import type { Slices } from './slices.ts';

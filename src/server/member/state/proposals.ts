@@ -2,7 +2,7 @@
  * The requests that this member has proposed, and whose clients wait. A client gets its answer when the entry is applied, or an error if
  * that takes too long (etcd server/etcdserver/server.go, parseProposeCtxErr).
  */
-import type { Caller, CancelListener } from '../../../base/caller.ts';
+import type { Caller, CancelListener } from '../../../base/async/caller.ts';
 import type { Timer } from '../../../base/ports.ts';
 import { err, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';

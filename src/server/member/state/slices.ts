@@ -2,7 +2,7 @@
  * Divides a member's long work into slices, one in each turn of the event loop. Heartbeats, writes and short reads never wait for more than
  * one slice. Short work is done immediately.
  */
-import { giveUp, type Work } from '../../../base/work.ts';
+import { giveUp, type Work } from '../../../base/async/work.ts';
 import type { Environment } from '../ports.ts';
 
 /** The time for all long work together in one turn. An ordinary request takes a few turns. */

@@ -6,9 +6,10 @@
  * Invariants: a .snap file is durable before the WAL records it. Its database holds at least its index. By then, the WAL also says that
  * this index is committed.
  */
-import { Duration } from '../../../base/duration.ts';
-import { humanBytes } from '../../../base/human-bytes.ts';
+
 import type { Timer } from '../../../base/ports.ts';
+import { Duration } from '../../../base/text/duration.ts';
+import { humanBytes } from '../../../base/text/human-bytes.ts';
 import type { HardState, Message, Snapshot } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { encodeV2Store } from '../../cluster/v2-store.ts';

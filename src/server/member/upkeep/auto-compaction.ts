@@ -5,9 +5,9 @@
  * revision: every five minutes, to the revision that is `retention` revisions old.
  */
 
-import { Duration } from '../../../base/duration.ts';
 import type { Timer } from '../../../base/ports.ts';
 import type { Result } from '../../../base/result.ts';
+import { Duration } from '../../../base/text/duration.ts';
 import type { CompactionPolicy } from '../../config/compaction.ts';
 import type { Environment } from '../ports.ts';
 

@@ -1,7 +1,7 @@
 /**
  * Carries out compactions in the background, as etcd does: about a millisecond of work per turn, and a pause after each batch of deletions.
  */
-import { Duration } from '../../../base/duration.ts';
+import { Duration } from '../../../base/text/duration.ts';
 import type { CompactionProgress } from '../../mvcc/compactor.ts';
 import type { Environment } from '../ports.ts';
 import { databaseSizes } from '../state/log-lines.ts';

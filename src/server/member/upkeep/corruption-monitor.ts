@@ -2,9 +2,10 @@
  * Checks by their hashes whether all members hold the same data: at the start, regularly on the leader, and after compactions (etcd
  * server/etcdserver/corrupt.go). If they differ, it raises the alarm CORRUPT, which stops writes to the cluster.
  */
-import { Duration } from '../../../base/duration.ts';
+
 import type { Timer } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { Duration } from '../../../base/text/duration.ts';
 import type { RpcError } from '../../../etcd/grpc/status.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { LogFields } from '../../log/record.ts';

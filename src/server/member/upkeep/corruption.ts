@@ -3,7 +3,7 @@
  * and were compacted at the same revision. If one of these differs, the hashes cannot be compared. Pure.
  */
 
-import { quorumOf } from '../../../base/quorum.ts';
+import { quorumOf } from '../../../base/algorithms/quorum.ts';
 import type { KvHash } from '../../mvcc/store-types.ts';
 import type { KvHashReport } from '../api.ts';
 import type { PeerHash, PeerHashError } from '../peers.ts';

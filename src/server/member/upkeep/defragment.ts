@@ -1,7 +1,8 @@
 /** Defragments the database for a client, with etcd's log lines. */
-import { Duration } from '../../../base/duration.ts';
-import { humanBytes } from '../../../base/human-bytes.ts';
+
 import { err, ok, type Result } from '../../../base/result.ts';
+import { Duration } from '../../../base/text/duration.ts';
+import { humanBytes } from '../../../base/text/human-bytes.ts';
 import { type RpcError, statusCode } from '../../../etcd/grpc/status.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import type { Environment } from '../ports.ts';

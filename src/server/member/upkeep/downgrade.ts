@@ -3,7 +3,7 @@
  * members still have the higher one. Each member can then be replaced by one of the lower version. The leader carries the downgrade out
  * (VersionMonitor), and each member adapts its database's schema (StorageVersion).
  */
-import type { Caller } from '../../../base/caller.ts';
+import type { Caller } from '../../../base/async/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import { downgradeInfoSetRequest } from '../../../etcd/proto/membershippb.ts';

@@ -1,7 +1,7 @@
 /** What a member itself writes to the cluster's log: its name and client URLs and, as the leader, the cluster version. */
 
-import { Duration } from '../../../base/duration.ts';
 import type { Result } from '../../../base/result.ts';
+import { Duration } from '../../../base/text/duration.ts';
 import type { RpcError } from '../../../etcd/grpc/status.ts';
 import { v2Request } from '../../../etcd/proto/etcdserverpb-v2.ts';
 import { clusterMemberAttrSetRequest, clusterVersionSetRequest } from '../../../etcd/proto/membershippb.ts';

@@ -1,6 +1,6 @@
 /** Promotes a learner. Only the leader can decide on that, so other members ask it over its peer port. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type Caller, RevocableCaller } from '../../../base/caller.ts';
+import { type Caller, RevocableCaller } from '../../../base/async/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import { formatId } from '../../cluster/ids.ts';

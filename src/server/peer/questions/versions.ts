@@ -1,7 +1,7 @@
 /** Asks other members for their versions. These determine the cluster version, and whether a new member may join. */
 
 import { goQuote } from '../../../base/go/quote.ts';
-import { parseObject } from '../../../base/json-check.ts';
+import { parseObject } from '../../../base/json/json-check.ts';
 import type { VersionQuestions } from '../../cluster/compatibility.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { MemberRecord } from '../../cluster/member.ts';

@@ -3,8 +3,8 @@
  * that may differ between members with equal content (etcd server/storage/schema/bucket.go, DefaultIgnores).
  */
 
-import { latin1Of } from '../../../base/byte-text.ts';
-import { crc32c } from '../../../base/crc32c.ts';
+import { crc32c } from '../../../base/algorithms/crc32c.ts';
+import { latin1Of } from '../../../base/text/byte-text.ts';
 import type { ReadTx } from '../bolt/read-tx.ts';
 
 const ignoredInMeta = new Set(['consistent_index', 'term', 'storageVersion']);

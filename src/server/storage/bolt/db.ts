@@ -7,8 +7,8 @@
  */
 import { dirname } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
+import type { Work } from '../../../base/async/work.ts';
 import type { Disk, DiskFile } from '../../../base/ports.ts';
-import type { Work } from '../../../base/work.ts';
 import { BoltUsageError, CorruptDatabaseError } from './errors.ts';
 import { createDatabase, readMeta, readMetaPages, settle } from './file.ts';
 import { FreePages, PageSet } from './free-pages.ts';

@@ -2,7 +2,7 @@
  * Turns changed nodes into pages in memory: it allocates the pages, splits nodes, and tells parents where their children are. Hot path: it
  * processes every item of every changed page.
  */
-import type { Work } from '../../../base/work.ts';
+import type { Work } from '../../../base/async/work.ts';
 import type { FreePages } from './free-pages.ts';
 import { type KeyedChild, Node, type Span } from './node.ts';
 import { splitPoints } from './split.ts';

@@ -2,7 +2,7 @@
  * A bucket in a write transaction. Puts and deletes are collected, and applied to the tree when the bucket is next read or committed. Only
  * then may pages have to be loaded, so puts and deletes are synchronous and cheap.
  */
-import type { Work } from '../../../base/work.ts';
+import type { Work } from '../../../base/async/work.ts';
 import { applyEdits } from './apply-edits.ts';
 import { balanceTree } from './balance.ts';
 import { decodeBucketValue, encodeBucketValue, encodeInlineBucket, fitsInline, printName } from './bucket-value.ts';

@@ -1,6 +1,6 @@
 /** The write transaction, of which there is only one at a time. Nothing of it is written before `commit`. */
 import { invariant } from '../../../base/assert.ts';
-import type { Work } from '../../../base/work.ts';
+import type { Work } from '../../../base/async/work.ts';
 import { BoltUsageError } from './errors.ts';
 import type { Meta } from './meta.ts';
 import type { Span } from './node.ts';

@@ -3,7 +3,7 @@
  * is the newest (etcd server/etcdserver/api/snap). They contain the membership for old versions; the keys are in the database.
  */
 import { join } from 'node:path';
-import { crc32c } from '../../../base/crc32c.ts';
+import { crc32c } from '../../../base/algorithms/crc32c.ts';
 import type { Disk } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';

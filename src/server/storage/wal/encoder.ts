@@ -4,7 +4,7 @@
  * Hot path (50 000 entries a second): an entry is encoded directly into the buffer, its data is copied once, and the checksum is computed
  * in place. Two buffers alternate, so that encoding continues while the other one is being written.
  */
-import { crc32c } from '../../../base/crc32c.ts';
+import { crc32c } from '../../../base/algorithms/crc32c.ts';
 import { sizeVarint, Writer } from '../../../etcd/proto/codec.ts';
 import type { Entry, HardState } from '../../../etcd/proto/raftpb.ts';
 import { sizeEntry, writeEntry } from '../../../etcd/proto/raftpb-entry.ts';

@@ -6,7 +6,7 @@
  * length word must be intact, too. A header that contradicts its length word, or bytes after a zero word in its sector, are therefore
  * damage and not a torn tail. etcd would cut off the log there.
  */
-import { crc32c } from '../../../base/crc32c.ts';
+import { crc32c } from '../../../base/algorithms/crc32c.ts';
 import type { DiskFile } from '../../../base/ports.ts';
 import { recordType } from '../../../etcd/proto/walpb.ts';
 import {

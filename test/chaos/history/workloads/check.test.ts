@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { checkWorkload } from '../../../../src/chaos/history/workloads/check.ts';
 import type { Guarantees, Workload } from '../../../../src/chaos/history/workloads/history.ts';
 import { isFull, seeds, sweep } from '../../../support/sweep.ts';

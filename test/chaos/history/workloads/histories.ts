@@ -1,7 +1,7 @@
 /** Makes histories of correct stores from a seed, and changes them in every small way. */
 
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { formatProblem } from '../../../../src/base/files/problem.ts';
-import { seededRandom } from '../../../../src/base/prng.ts';
 import { AnyHistoryParser } from '../../../../src/chaos/history/any-history.ts';
 import { checkWorkload } from '../../../../src/chaos/history/workloads/check.ts';
 import type {

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
-import { qualifier } from '../../../../src/base/qualifier.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
+import { qualifier } from '../../../../src/base/notices/qualifier.ts';
 import { DatabasePhase } from '../../../../src/chaos/phases/databases/database-phase.ts';
 import type { DatabaseFault } from '../../../../src/chaos/phases/databases/faults.ts';
 import { databaseFaultsOf, faultWords } from '../../../../src/chaos/phases/databases/faults.ts';
@@ -22,8 +22,8 @@ import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';
 import { Violations } from '../../../../src/chaos/search/violations.ts';
 import type { CallFacts } from '../../../../src/supervisor/observe/model.ts';
+import { liveProcess } from '../../../support/faults/participants.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
-import { liveProcess } from '../../../support/participants.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
 import { call, scenarioOf } from '../faults/shop.ts';
 

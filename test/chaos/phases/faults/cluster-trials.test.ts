@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts';
 import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
@@ -11,7 +11,7 @@ import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { scenarioText } from '../../../../src/chaos/search/subject.ts';
 import { raftLimitMs, termGaps } from '../../../../src/chaos/tested-clusters.ts';
 import type { Topology } from '../../../../src/chaos/topology.ts';
-import { bundledEtcd, liveMember, liveProcess } from '../../../support/participants.ts';
+import { bundledEtcd, liveMember, liveProcess } from '../../../support/faults/participants.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
 import { byCode } from '../limits.ts';
 import { call, scenarioOf, shop } from './shop.ts';

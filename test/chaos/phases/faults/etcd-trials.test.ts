@@ -8,8 +8,8 @@ import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
 import { learnedText } from '../../../../src/chaos/search/result.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { type EtcdUse, scratchKeys } from '../../../../src/faults/model/etcd-use.ts';
-import { etcdUse } from '../../../support/etcd-use.ts';
-import { liveProcess } from '../../../support/participants.ts';
+import { etcdUse } from '../../../support/faults/etcd-use.ts';
+import { liveProcess } from '../../../support/faults/participants.ts';
 import { byCode } from '../limits.ts';
 import { call, faultPhaseOf, scenarioOf, shop } from './shop.ts';
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { failureText } from '../../../../src/chaos/phases/faults/failure-text.ts';
 import type { Move } from '../../../../src/chaos/phases/faults/move.ts';
 import type { Failure } from '../../../../src/chaos/search/phase.ts';
-import { etcdUse } from '../../../support/etcd-use.ts';
+import { etcdUse } from '../../../support/faults/etcd-use.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
 import { scenarioOf, shop } from './shop.ts';
 

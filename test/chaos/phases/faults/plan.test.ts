@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { choicesOf, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
 import { faultsIn } from '../../../../src/chaos/phases/faults/move.ts';
 import { combinationOf, planOf } from '../../../../src/chaos/phases/faults/plan.ts';
@@ -8,7 +8,7 @@ import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { scenarioText } from '../../../../src/chaos/search/subject.ts';
 import { holdOf } from '../../../../src/chaos/search/timing.ts';
 import { faultKinds } from '../../../../src/faults/table.ts';
-import { liveMember, liveProcess } from '../../../support/participants.ts';
+import { liveMember, liveProcess } from '../../../support/faults/participants.ts';
 import { call, ledgerOf, roles, scenarioOf, shop } from './shop.ts';
 
 const choices = choicesOf(shop);

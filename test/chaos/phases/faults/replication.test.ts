@@ -1,6 +1,6 @@
 /** What a search does with a primary and its standbys. */
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { healthyRunOf } from '../../../../src/chaos/phases/faults/aims.ts';
 import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts';
 import { leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { sequenceStory } from '../../../../src/chaos/evidence/failure-story.ts';
 import { type FaultEntry, isElectionSequence } from '../../../../src/chaos/phases/faults/batches.ts';
 import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
@@ -21,7 +21,7 @@ import { scenarioText } from '../../../../src/chaos/search/subject.ts';
 import { readSequences } from '../../../../src/chaos/sequence-files.ts';
 import type { Topology } from '../../../../src/chaos/topology.ts';
 import type { ClusterTraits } from '../../../../src/supervisor/config/clusters.ts';
-import { liveMember } from '../../../support/participants.ts';
+import { liveMember } from '../../../support/faults/participants.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
 import { byCode } from '../limits.ts';
 import { call, scenarioOf, shop } from './shop.ts';

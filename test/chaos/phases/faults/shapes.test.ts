@@ -2,7 +2,7 @@
 
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { healthyRunOf } from '../../../../src/chaos/phases/faults/aims.ts';
 import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
@@ -16,8 +16,8 @@ import type { Topology } from '../../../../src/chaos/topology.ts';
 import { planFaults } from '../../../../src/faults/planning/all-target.ts';
 import { parseFault } from '../../../../src/faults/planning/parse.ts';
 import { isInjection } from '../../../../src/faults/table.ts';
-import { etcdUse } from '../../../support/etcd-use.ts';
-import { liveMember, liveProcess } from '../../../support/participants.ts';
+import { etcdUse } from '../../../support/faults/etcd-use.ts';
+import { liveMember, liveProcess } from '../../../support/faults/participants.ts';
 import { sweep } from '../../../support/sweep.ts';
 import { byCode } from '../limits.ts';
 import { call, scenarioOf } from './shop.ts';

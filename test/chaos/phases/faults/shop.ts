@@ -1,12 +1,12 @@
 /** A made-up application for the tests of `chaos explore`. */
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/parse.ts';
 import type { Scenario } from '../../../../src/chaos/scenario/scenario.ts';
 import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
 import { type Shard, TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import type { Topology } from '../../../../src/chaos/topology.ts';
-import { liveMember, liveProcess } from '../../../support/participants.ts';
+import { liveMember, liveProcess } from '../../../support/faults/participants.ts';
 
 export function call(caller: string, server: string) {
   return { caller, server, connections: 1 };

@@ -15,8 +15,8 @@ import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';
 import { Violations } from '../../../../src/chaos/search/violations.ts';
 import { type FileCall, fileMatcher } from '../../../../src/faults/model/file-call.ts';
+import { liveProcess } from '../../../support/faults/participants.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
-import { liveProcess } from '../../../support/participants.ts';
 import { scenarioOf } from '../faults/shop.ts';
 
 const sync = (file: string, ...risks: FileCall['risks']): FileCall => ({ type: 'sync', file, bytes: 0, risks });

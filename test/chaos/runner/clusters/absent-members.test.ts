@@ -5,7 +5,7 @@ import { FaultTimeline, withHarm } from '../../../../src/chaos/runner/faults/tim
 import { withoutOldReads } from '../../../../src/chaos/runner/loads/old-reads.ts';
 import { nameVariables } from '../../../../src/chaos/scenario/names.ts';
 import { faultProblem } from '../../../../src/faults/planning/dry-run.ts';
-import { faultOf } from '../../../support/fault-words.ts';
+import { faultOf } from '../../../support/faults/fault-words.ts';
 import { inTheEnd } from '../context/excused.ts';
 import { FakeCluster, faultsOf, membersOf } from './fake-cluster.ts';
 

@@ -16,9 +16,9 @@ import type {
 } from '../../../../src/supervisor/observe/model.ts';
 import type { Observer, RoleListener } from '../../../../src/supervisor/observe/observer.ts';
 import type { Participant } from '../../../../src/supervisor/participant.ts';
-import { faultOf } from '../../../support/fault-words.ts';
+import { faultOf } from '../../../support/faults/fault-words.ts';
+import { liveProcess } from '../../../support/faults/participants.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
-import { liveProcess } from '../../../support/participants.ts';
 import { facts, member } from '../../../ui/observations.ts';
 
 /** A member whose name begins with `learner` or `witness` is one. */

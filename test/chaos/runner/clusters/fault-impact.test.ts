@@ -6,7 +6,7 @@ import { LeaderChecks } from '../../../../src/chaos/runner/expect/leader-checks.
 import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';
 import { isLost } from '../../../../src/chaos/runner/faults/outages.ts';
 import { withHarm } from '../../../../src/chaos/runner/faults/timeline.ts';
-import { liveMember } from '../../../support/participants.ts';
+import { liveMember } from '../../../support/faults/participants.ts';
 import { call, scenarioOf } from '../../phases/faults/shop.ts';
 import { FakeCluster, faultsOf, membersOf } from './fake-cluster.ts';
 

@@ -1,7 +1,7 @@
 /** Which exits fail a scenario, and what its report says about them. */
 
 import { describe, expect, it } from 'vitest';
-import { pause } from '../../../../src/base/pause.ts';
+import { pause } from '../../../../src/base/async/pause.ts';
 import { historyClock } from '../../../../src/chaos/clock.ts';
 import { isCrashLoop, requiredUptimeMs } from '../../../../src/chaos/runner/crashes/crash-loop.ts';
 import { type Crash, Crashes, crashChecks, isCausedByFault } from '../../../../src/chaos/runner/crashes/crashes.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { pause } from '../../../../src/base/pause.ts';
+import { pause } from '../../../../src/base/async/pause.ts';
 import { historyClock } from '../../../../src/chaos/clock.ts';
 import { clockMs } from '../../../../src/chaos/recording/recorder.ts';
 import { Program } from '../../../../src/chaos/runner/context/program.ts';
@@ -19,8 +19,8 @@ import type { StepExpectations } from '../../../../src/chaos/scenario/scenario.t
 import { rpcErrors, statusCode } from '../../../../src/etcd/grpc/status.ts';
 import { plainEndpoint } from '../../../../src/etcd/member-endpoint.ts';
 import type { FaultFacts } from '../../../../src/supervisor/observe/model.ts';
-import { cutLinks } from '../../../support/fault-links.ts';
-import { answerWith, fail, grpcServer } from '../../../support/grpc-answers.ts';
+import { answerWith, fail, grpcServer } from '../../../support/clients/grpc-answers.ts';
+import { cutLinks } from '../../../support/faults/fault-links.ts';
 import { calm, facts } from '../../../ui/observations.ts';
 
 const nothing: StepExpectations = { majority: null, minority: null, checks: [] };

@@ -16,7 +16,7 @@ import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
 import { scheduleOf } from '../../../../src/chaos/scenario/schedule.ts';
 import { formatFault } from '../../../../src/faults/planning/parse.ts';
 import type { FaultCommand } from '../../../../src/faults/table.ts';
-import { liveProcess } from '../../../support/participants.ts';
+import { liveProcess } from '../../../support/faults/participants.ts';
 import { facts, member } from '../../../ui/observations.ts';
 import { scenarioOf } from '../../phases/faults/shop.ts';
 import { SimulatedContext, type SimulatedRun } from '../../verdict/simulated-context.ts';

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { shellWord } from '../../../../src/base/shell-word.ts';
+import { shellWord } from '../../../../src/base/shell/shell-word.ts';
 import { historyClock } from '../../../../src/chaos/clock.ts';
 import { Program } from '../../../../src/chaos/runner/context/program.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';

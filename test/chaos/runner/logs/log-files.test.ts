@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { Redactor } from '../../../../src/base/redactor.ts';
+import { Redactor } from '../../../../src/base/notices/redactor.ts';
 import { LogFiles } from '../../../../src/chaos/runner/logs/log-files.ts';
 
 it('keeps the logs of processes whatever their names are', () => {

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { outageEndedByHeal } from '../../../../src/chaos/runner/probes/ended-by-heal.ts';
 import { type ProbeGap, ProbeGaps } from '../../../../src/chaos/runner/probes/probe-gaps.ts';
-import { liveProcess } from '../../../support/participants.ts';
+import { liveProcess } from '../../../support/faults/participants.ts';
 import { FakeCluster, faultsOf, membersOf } from '../clusters/fake-cluster.ts';
 
 const limits = { outageMs: 8_000, goodPercent: null, latency: null };

@@ -4,8 +4,8 @@ import type { ObservedRun } from '../../../../src/chaos/runner/faults/observed-r
 import type { BoundProbe } from '../../../../src/chaos/runner/probes/bound-probe.ts';
 import { followFaults } from '../../../../src/chaos/runner/probes/excuses.ts';
 import { lateAnswer } from '../../../../src/chaos/runner/probes/probe-tally.ts';
+import { liveMember } from '../../../support/faults/participants.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
-import { liveMember } from '../../../support/participants.ts';
 
 const probe = {
   check: { type: 'exec' },

@@ -1,6 +1,6 @@
 /** A probe of an application whose database fails over, with the real steps and probes, in virtual time. */
 import { describe, expect, it } from 'vitest';
-import { pause } from '../../../../src/base/pause.ts';
+import { pause } from '../../../../src/base/async/pause.ts';
 import { ok } from '../../../../src/base/result.ts';
 import { Failovers } from '../../../../src/chaos/runner/clusters/failovers.ts';
 import { judge } from '../../../../src/chaos/runner/judge.ts';

@@ -1,6 +1,6 @@
 /** The wait for the first success of each probe, in virtual time. */
 import { expect, it } from 'vitest';
-import { pause } from '../../../../src/base/pause.ts';
+import { pause } from '../../../../src/base/async/pause.ts';
 import { Probes } from '../../../../src/chaos/runner/probes/probes.ts';
 import { scenarioOf } from '../../phases/faults/shop.ts';
 import { SimulatedContext, type SimulatedRun } from '../../verdict/simulated-context.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Qualifier } from '../../../../src/base/qualifier.ts';
+import type { Qualifier } from '../../../../src/base/notices/qualifier.ts';
 import { Overlaps } from '../../../../src/chaos/runner/steps/overlaps.ts';
 
 /** Returns the warning for a kill after a pause that was injected at 10 ms for a second, and ended at `endMs`. */

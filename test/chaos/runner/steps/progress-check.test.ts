@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { pause } from '../../../../src/base/pause.ts';
+import { pause } from '../../../../src/base/async/pause.ts';
 import { err, ok } from '../../../../src/base/result.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
 import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';

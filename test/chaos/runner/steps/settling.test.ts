@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { pause } from '../../../../src/base/pause.ts';
+import { pause } from '../../../../src/base/async/pause.ts';
 import type { FaultRecord } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { type SettlingContext, untilResumed, watchEndMs } from '../../../../src/chaos/runner/steps/settling.ts';
+import { liveMember, liveProcess } from '../../../support/faults/participants.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
-import { liveMember, liveProcess } from '../../../support/participants.ts';
 
 /** A cut of 24 s from etcd1 to `to` has been healed at 0. A socket retransmits until `resumesMs`. */
 function afterCut(to: string, resumesMs = 0, remote: object | null = null) {

@@ -1,8 +1,8 @@
 /** How the steps of a scenario are carried out, and how the scenario's faults end when the steps are done. */
 
 import { describe, expect, it } from 'vitest';
-import type { EnvironmentVariables } from '../../../../src/base/environment-variables.ts';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
+import type { EnvironmentVariables } from '../../../../src/base/shell/environment-variables.ts';
 import { historyClock } from '../../../../src/chaos/clock.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
 import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
@@ -12,7 +12,7 @@ import { formatFault } from '../../../../src/faults/planning/parse.ts';
 import type { FaultCommand } from '../../../../src/faults/table.ts';
 import type { FaultReply } from '../../../../src/supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../../../src/supervisor/observe/model.ts';
-import { faultOf } from '../../../support/fault-words.ts';
+import { faultOf } from '../../../support/faults/fault-words.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { FakeCluster } from '../clusters/fake-cluster.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { EtcdWaits } from '../../../../src/chaos/runner/usage/etcd-waits.ts';
 import type { EtcdUse } from '../../../../src/faults/model/etcd-use.ts';
-import { etcdUse, none, oneLasting } from '../../../support/etcd-use.ts';
+import { etcdUse, none, oneLasting } from '../../../support/faults/etcd-use.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const whole = etcdUse('a', { features: ['watch'], watches: oneLasting, leases: oneLasting });

@@ -1,7 +1,7 @@
 /** Tab offers what it offers after the real etcdctl. */
 import { describe, expect, it } from 'vitest';
 import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { runTool } from '../../../support/real-etcd/tool-host.ts';
 
 describe('completion', () => {
   it.each([

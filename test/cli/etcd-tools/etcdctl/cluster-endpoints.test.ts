@@ -1,8 +1,8 @@
 /** Commands with --cluster ask the cluster for its members first. */
 import { afterEach, expect, it } from 'vitest';
 import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
-import { type AnsweringServer, answerWith, fail, grpcServer } from '../../../support/grpc-answers.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { type AnsweringServer, answerWith, fail, grpcServer } from '../../../support/clients/grpc-answers.ts';
+import { runTool } from '../../../support/real-etcd/tool-host.ts';
 
 let server: AnsweringServer;
 afterEach(() => server.close());

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { keepAliveOf } from '../../../../src/cli/etcd-tools/etcdctl/keep-alive.ts';
-import { type AnsweringServer, answerWith, grpcServer } from '../../../support/grpc-answers.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { type AnsweringServer, answerWith, grpcServer } from '../../../support/clients/grpc-answers.ts';
+import { runTool } from '../../../support/real-etcd/tool-host.ts';
 
 let server: AnsweringServer;
 const paths: string[] = [];

@@ -6,8 +6,8 @@ import { HeldPlace, keptLease } from '../../../../src/cli/etcd-tools/etcdctl/hel
 import { EtcdClient } from '../../../../src/etcd/client/etcd-client.ts';
 import { rangeResponse } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { keyValue } from '../../../../src/etcd/proto/mvccpb.ts';
-import { answerWith, fail, grpcServer } from '../../../support/grpc-answers.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { answerWith, fail, grpcServer } from '../../../support/clients/grpc-answers.ts';
+import { runTool } from '../../../support/real-etcd/tool-host.ts';
 
 const closers: (() => void)[] = [];
 afterEach(() => {

@@ -2,8 +2,8 @@
 import { afterEach, expect, it } from 'vitest';
 import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { leaseKeepAliveResponse } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
-import { type AnsweringServer, framed, grpcServer } from '../../../support/grpc-answers.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { type AnsweringServer, framed, grpcServer } from '../../../support/clients/grpc-answers.ts';
+import { runTool } from '../../../support/real-etcd/tool-host.ts';
 
 let server: AnsweringServer;
 afterEach(() => server.close());

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
-import { type AnsweringServer, answerWith, grpcServer } from '../../../support/grpc-answers.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { type AnsweringServer, answerWith, grpcServer } from '../../../support/clients/grpc-answers.ts';
+import { runTool } from '../../../support/real-etcd/tool-host.ts';
 
 let folder: string;
 let server: AnsweringServer;

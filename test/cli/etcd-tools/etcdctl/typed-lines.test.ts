@@ -10,7 +10,7 @@ import { parseId, parseSigned } from '../../../../src/cli/etcd-tools/etcdctl/num
 import { typedWords } from '../../../../src/cli/etcd-tools/etcdctl/typed-words.ts';
 import { prefixEnd } from '../../../../src/etcd/client/key-range.ts';
 import { compareResult, compareTarget } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { runTool } from '../../../support/real-etcd/tool-host.ts';
 
 describe('a condition', () => {
   it.each([

@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { etcdutl } from '../../../../src/cli/etcd-tools/etcdutl/commands.ts';
 import { lockFile } from '../../../../src/server/storage/directory-lock.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { runTool } from '../../../support/real-etcd/tool-host.ts';
 
 let folder = '';
 beforeAll(() => {

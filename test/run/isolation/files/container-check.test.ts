@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { Notice } from '../../../../src/base/notice.ts';
+import type { Notice } from '../../../../src/base/notices/notice.ts';
 import { err, ok } from '../../../../src/base/result.ts';
 import {
   ContainerCheck,

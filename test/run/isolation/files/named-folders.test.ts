@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { copyVariables } from '../../../../src/run/isolation/files/copies.ts';
 import { isDataFolder, isTooLarge } from '../../../../src/run/isolation/files/named-folders.ts';
-import { needsGit } from '../../../support/git.ts';
+import { needsGit } from '../../../support/machine/git.ts';
 
 function project(...files: readonly string[]): string {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'clusterctl-test-'));

@@ -3,7 +3,7 @@ import type { CallContext } from '../../../../src/server/grpc/call.ts';
 import { Metadata } from '../../../../src/server/grpc/metadata.ts';
 import { Admission } from '../../../../src/server/grpc/services/admission.ts';
 import { childrenMax } from '../../../../src/server/metrics/registry.ts';
-import { FakeMember } from '../../../support/fake-member.ts';
+import { FakeMember } from '../../../support/member/fake-member.ts';
 
 function callWith(...fields: readonly string[]): CallContext {
   return {

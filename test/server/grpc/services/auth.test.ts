@@ -3,8 +3,8 @@
  * closed, and about secrets.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { TestClient } from '../../../support/client.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
+import { TestClient } from '../../../support/clients/client.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
 
 const denied = 'etcdserver: permission denied';
 const key = (text: string) => Buffer.from(text);

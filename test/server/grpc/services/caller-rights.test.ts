@@ -15,7 +15,7 @@ import { CallerRights } from '../../../../src/server/grpc/services/caller-rights
 import { logIn } from '../../../../src/server/grpc/services/login.ts';
 import { hashPassword } from '../../../../src/server/login/bcrypt.ts';
 import { Passwords } from '../../../../src/server/login/passwords.ts';
-import { FakeMember } from '../../../support/fake-member.ts';
+import { FakeMember } from '../../../support/member/fake-member.ts';
 
 const hashedPassword = Buffer.from(hashPassword('secret', 4, Buffer.alloc(16))).toString('base64');
 const caller = { tellOfCancel: () => {} };

@@ -2,8 +2,8 @@
 import { Client, credentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { leaderRequest, leaderResponse } from '../../../../src/etcd/proto/v3electionpb.ts';
-import { TestClient } from '../../../support/client.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
+import { TestClient } from '../../../support/clients/client.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
 
 let served: ServedMember;
 let raw: Client;

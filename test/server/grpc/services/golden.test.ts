@@ -1,7 +1,7 @@
 /** Replays the recorded calls to the services, over a member that applies without Raft. They must answer as etcd did. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { goldenCalls, replayGoldens } from '../../../support/golden-replay.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
+import { goldenCalls, replayGoldens } from '../../../support/real-etcd/golden-replay.ts';
 
 let served: ServedMember;
 beforeAll(async () => {

@@ -4,8 +4,8 @@ import { ok } from '../../../../src/base/result.ts';
 import { leaseKeepAliveRequest, leaseKeepAliveResponse } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { decodeInternalRequest } from '../../../../src/etcd/proto/raft-internal.ts';
 import type { RenewalDone } from '../../../../src/server/member/api.ts';
-import { TestClient } from '../../../support/client.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
+import { TestClient } from '../../../support/clients/client.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
 
 let served: ServedMember;
 let client: TestClient;

@@ -3,8 +3,8 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ok } from '../../../../src/base/result.ts';
 import { snapshotResponse } from '../../../../src/etcd/proto/etcdserverpb-maintenance.ts';
-import { TestClient } from '../../../support/client.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
+import { TestClient } from '../../../support/clients/client.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
 
 let served: ServedMember;
 let client: TestClient;

@@ -4,9 +4,9 @@ import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { AuthStore } from '../../../../src/server/auth/auth-store.ts';
 import { requireAdminWith } from '../../../../src/server/auth/token-owner.ts';
 import { hashLoggedPassword } from '../../../../src/server/login/bcrypt.ts';
-import { MemoryBackend } from '../../../support/memory-backend.ts';
-import { openCalls, outcomesWith } from '../../../support/open-calls.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
+import { openCalls, outcomesWith } from '../../../support/clients/open-calls.ts';
+import { MemoryBackend } from '../../../support/member/memory-backend.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
 
 const old = rpcErrors.authOldRevision.message;
 

@@ -1,7 +1,7 @@
 /** While authentication is on, nothing is answered without a token but what etcd itself answers. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openCalls, unexpectedOutcomes } from '../../../support/open-calls.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
+import { openCalls, unexpectedOutcomes } from '../../../support/clients/open-calls.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
 
 let served: ServedMember;
 beforeAll(async () => {

@@ -6,9 +6,9 @@ import { ServerStream } from '../../../../src/etcd/client/server-stream.ts';
 import { sortTarget } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { rangeRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { releases } from '../../../../src/etcd/releases.ts';
-import { TestClient } from '../../../support/client.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { TestClient } from '../../../support/clients/client.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
+import { runTool } from '../../../support/real-etcd/tool-host.ts';
 
 let served: ServedMember;
 let client: EtcdClient;

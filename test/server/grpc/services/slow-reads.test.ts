@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { SlowReads } from '../../../../src/server/grpc/services/slow-reads.ts';
-import { TestClient } from '../../../support/client.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
+import { TestClient } from '../../../support/clients/client.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
 
 let served: ServedMember;
 let client: TestClient;

@@ -2,8 +2,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { watchCreateRequest, watchRequest, watchResponse } from '../../../../src/etcd/proto/etcdserverpb-watch.ts';
 import { jitteredMs, progressIntervalMs } from '../../../../src/server/grpc/services/watch.ts';
 import { frameType } from '../../../../src/server/http2/frame.ts';
-import { TestClient } from '../../../support/client.ts';
-import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
+import { TestClient } from '../../../support/clients/client.ts';
+import { type ServedMember, serveFakeMember } from '../../../support/member/served-member.ts';
 import { dataFrame, frame, RawPeer, requestFields } from '../../http2/raw-peer.ts';
 
 let served: ServedMember;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { emptyConfState, messageType, newMessage } from '../../../../src/etcd/proto/raftpb.ts';
-import { DriverBench, lead } from '../../../support/driver-bench.ts';
+import { DriverBench, lead } from '../../../support/faults/driver-bench.ts';
 
 it('nothing is applied while the database is too far behind, and then all of it in order', () => {
   const bench = new DriverBench(1n, [1n]);

@@ -6,7 +6,7 @@ import {
   messageType,
   newMessage,
 } from '../../../../src/etcd/proto/raftpb.ts';
-import { DriverBench, lead } from '../../../support/driver-bench.ts';
+import { DriverBench, lead } from '../../../support/faults/driver-bench.ts';
 
 describe('the driver', () => {
   it('replays the committed log before anything else', () => {

@@ -6,7 +6,7 @@ import { Connections } from '../../../../src/server/member/consensus/connections
 import { Elections } from '../../../../src/server/member/consensus/elections.ts';
 import type { PeerLinks } from '../../../../src/server/member/peers.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
-import { DriverBench } from '../../../support/driver-bench.ts';
+import { DriverBench } from '../../../support/faults/driver-bench.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 /** Makes member 2 of three, with a clock that the test moves. */

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { RevocableCaller } from '../../../../src/base/caller.ts';
+import { RevocableCaller } from '../../../../src/base/async/caller.ts';
 import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { messageType, newMessage } from '../../../../src/etcd/proto/raftpb.ts';
 import { Membership } from '../../../../src/server/cluster/membership.ts';
@@ -7,7 +7,7 @@ import { Connections } from '../../../../src/server/member/consensus/connections
 import { LeadershipTransfer } from '../../../../src/server/member/consensus/leadership-transfer.ts';
 import type { PeerLinks } from '../../../../src/server/member/peers.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
-import { DriverBench } from '../../../support/driver-bench.ts';
+import { DriverBench } from '../../../support/faults/driver-bench.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const [follower, learner] = [2n, 3n];

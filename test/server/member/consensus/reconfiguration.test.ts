@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { RevocableCaller } from '../../../../src/base/caller.ts';
+import { RevocableCaller } from '../../../../src/base/async/caller.ts';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
 import { type RpcError, rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import type { ConfChange } from '../../../../src/etcd/proto/raftpb.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { RequestIds } from '../../../../src/server/member/consensus/request-id.ts';
 
 describe('request ids', () => {

@@ -1,6 +1,6 @@
 /** Changes of the members and the leader that meet an election, in a simulated cluster. They wait for the next leader, as in etcd. */
 import { beforeEach, expect, it } from 'vitest';
-import { RevocableCaller } from '../../../../src/base/caller.ts';
+import { RevocableCaller } from '../../../../src/base/async/caller.ts';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
 import { type RpcError, rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import type { LocalMember } from '../../../../src/server/member/member.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { err, ok } from '../../../../src/base/result.ts';
 import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { alarmType } from '../../../../src/etcd/proto/etcdserverpb-maintenance.ts';

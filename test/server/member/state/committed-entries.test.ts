@@ -9,10 +9,10 @@ import type { MemberState } from '../../../../src/server/member/state/state.ts';
 import { readRange } from '../../../simulator/checks/read-range.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
-import { AppliedState, request } from '../../../support/applied-state.ts';
-import { encodePutRequest } from '../../../support/kv-requests.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
-import { MemoryBackend } from '../../../support/memory-backend.ts';
+import { AppliedState, request } from '../../../support/member/applied-state.ts';
+import { encodePutRequest } from '../../../support/member/kv-requests.ts';
+import { MemoryBackend } from '../../../support/member/memory-backend.ts';
 
 const open = Uint8Array.of(0);
 

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { leaseLeasesResponse } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
-import { LeaseBench } from '../../../support/lease-bench.ts';
+import { LeaseBench } from '../../../support/member/lease-bench.ts';
 import { sweep } from '../../../support/sweep.ts';
 
 const settle = () => new Promise((done) => setImmediate(done));

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { CancelListener } from '../../../../src/base/caller.ts';
+import type { CancelListener } from '../../../../src/base/async/caller.ts';
 import { ok } from '../../../../src/base/result.ts';
 import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { Proposals } from '../../../../src/server/member/state/proposals.ts';

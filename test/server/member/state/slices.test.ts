@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Work } from '../../../../src/base/work.ts';
+import type { Work } from '../../../../src/base/async/work.ts';
 import { Slices } from '../../../../src/server/member/state/slices.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { putRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import {
@@ -23,10 +23,10 @@ import { Wal } from '../../../../src/server/storage/wal/wal.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
-import { AppliedState, confChange, request } from '../../../support/applied-state.ts';
-import { encodePutRequest } from '../../../support/kv-requests.ts';
-import { notedMaintenance } from '../../../support/maintenance-metrics.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
+import { AppliedState, confChange, request } from '../../../support/member/applied-state.ts';
+import { encodePutRequest } from '../../../support/member/kv-requests.ts';
+import { notedMaintenance } from '../../../support/member/maintenance-metrics.ts';
 import { openOn } from '../../storage/backend/backends.ts';
 
 const directory = '/data';

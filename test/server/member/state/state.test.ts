@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { putRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseGrantRequest, leaseRevokeRequest } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { clusterMemberAttrSetRequest, clusterVersionSetRequest } from '../../../../src/etcd/proto/membershippb.ts';
@@ -9,9 +9,13 @@ import { confChangeType, type Entry, entryType } from '../../../../src/etcd/prot
 import { confChange as confChangeTable } from '../../../../src/etcd/proto/raftpb-tables.ts';
 import { bucketNames } from '../../../../src/server/storage/backend/backend.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
-import { AppliedState, alarm, confChange, request } from '../../../support/applied-state.ts';
-import { encodeCompactionRequest, encodeDeleteRangeRequest, encodePutRequest } from '../../../support/kv-requests.ts';
-import { MemoryBackend } from '../../../support/memory-backend.ts';
+import { AppliedState, alarm, confChange, request } from '../../../support/member/applied-state.ts';
+import {
+  encodeCompactionRequest,
+  encodeDeleteRangeRequest,
+  encodePutRequest,
+} from '../../../support/member/kv-requests.ts';
+import { MemoryBackend } from '../../../support/member/memory-backend.ts';
 import { sweep } from '../../../support/sweep.ts';
 import { openOn } from '../../storage/backend/backends.ts';
 

@@ -4,11 +4,11 @@ import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import { CompactionRunner } from '../../../../src/server/member/upkeep/compaction-runner.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
-import { AppliedState, request } from '../../../support/applied-state.ts';
-import { encodePutRequest } from '../../../support/kv-requests.ts';
-import { notedMaintenance } from '../../../support/maintenance-metrics.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
-import { MemoryBackend } from '../../../support/memory-backend.ts';
+import { AppliedState, request } from '../../../support/member/applied-state.ts';
+import { encodePutRequest } from '../../../support/member/kv-requests.ts';
+import { notedMaintenance } from '../../../support/member/maintenance-metrics.ts';
+import { MemoryBackend } from '../../../support/member/memory-backend.ts';
 
 /** Makes a store with thirty revisions of one key. Compactions look at five records per batch. */
 async function filled() {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { FakeMember } from '../../../support/fake-member.ts';
+import { FakeMember } from '../../../support/member/fake-member.ts';
 
 const error = (message: string) => ({ ok: false, error: { message: `etcdserver: ${message}` } });
 

@@ -15,9 +15,9 @@ import {
 import { putMember } from '../../../../src/server/storage/schema/cluster.ts';
 import { putConfState, readStorageVersion } from '../../../../src/server/storage/schema/meta.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
-import { stateConfig } from '../../../support/applied-state.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
-import { MemoryBackend } from '../../../support/memory-backend.ts';
+import { stateConfig } from '../../../support/member/applied-state.ts';
+import { MemoryBackend } from '../../../support/member/memory-backend.ts';
 
 let backend: MemoryBackend;
 let state: MemberState;

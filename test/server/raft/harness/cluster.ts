@@ -1,5 +1,5 @@
 /** A cluster in which nothing happens by chance: the test says who campaigns, and which messages get lost. */
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import {
   type ConfChangeType,
   emptyConfState,

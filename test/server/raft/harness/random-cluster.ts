@@ -2,8 +2,9 @@
  * A cluster under random faults. Messages are lost, repeated, delayed and reordered, links are cut, nodes crash at any point of their work,
  * the membership changes, and logs are compacted. A seed alone decides what happens.
  */
+
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { Random } from '../../../../src/base/ports.ts';
-import { seededRandom } from '../../../../src/base/prng.ts';
 import { confChangeType, emptyConfState, type Message, messageType } from '../../../../src/etcd/proto/raftpb.ts';
 import type { ClusterNode, NodeMaker } from './cluster-node.ts';
 import { SafetyChecker } from './safety-checker.ts';

@@ -1,11 +1,11 @@
 /** What the member may rely on. The engine runs in this thread, on a disk in memory. */
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { err, ok } from '../../../../src/base/result.ts';
 import { bucketNames } from '../../../../src/server/storage/backend/backend.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
-import { check } from '../../../support/bolt-check.ts';
+import { check } from '../../../support/member/bolt-check.ts';
 import { contentOf, copyOf, openOn, put, text } from './backends.ts';
 
 async function freshDisk(): Promise<SimDisk> {

@@ -1,7 +1,7 @@
 /** Makes backends on disks in memory, and converts their content to plain values. */
 
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { Disk } from '../../../../src/base/ports.ts';
-import { seededRandom } from '../../../../src/base/prng.ts';
 import { type Backend, type BucketName, bucketNames } from '../../../../src/server/storage/backend/backend.ts';
 import { type BackendOptions, openBackend } from '../../../../src/server/storage/backend/open.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';

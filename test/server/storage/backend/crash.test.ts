@@ -1,10 +1,10 @@
 /** What the file may contain after power or the disk has failed, at every single operation. */
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { type Backend, type BucketName, bucketNames } from '../../../../src/server/storage/backend/backend.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { SimDisk, type SimDiskOptions } from '../../../simulator/world/disk.ts';
-import { check } from '../../../support/bolt-check.ts';
+import { check } from '../../../support/member/bolt-check.ts';
 import { seeds } from '../../../support/sweep.ts';
 import { type Content, contentOf, openOn, put } from './backends.ts';
 

@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { copyDatabase } from '../../../../src/server/storage/backend/defragment.ts';
 import type { SumsNews } from '../../../../src/server/storage/backend/open.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';

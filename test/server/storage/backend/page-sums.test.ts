@@ -1,6 +1,6 @@
 /** The checksums of pages: which damage they find, and what must not look like damage, whoever wrote the file and whatever was lost. */
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { Backend } from '../../../../src/server/storage/backend/backend.ts';
 import { copyDatabase } from '../../../../src/server/storage/backend/defragment.ts';
 import type { SumsNews } from '../../../../src/server/storage/backend/open.ts';

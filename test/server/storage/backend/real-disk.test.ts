@@ -12,7 +12,7 @@ import { isCorruption } from '../../../../src/server/storage/bolt/errors.ts';
 import { lockFile } from '../../../../src/server/storage/directory-lock.ts';
 import { DiskFaults } from '../../../../src/server/storage/disk-faults.ts';
 import { nodeDisk } from '../../../../src/server/storage/node-disk.ts';
-import { check } from '../../../support/bolt-check.ts';
+import { check } from '../../../support/member/bolt-check.ts';
 import { contentOf, copyOf, put, text } from './backends.ts';
 import { buildWriter, revisionsAt, revisionsIn, writeUntilKilled } from './killed-writer.ts';
 

@@ -1,7 +1,7 @@
 /** What reads show at every moment between two commits, whatever the engine is doing. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { Backend } from '../../../../src/server/storage/backend/backend.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
 import { sweep } from '../../../support/sweep.ts';

@@ -1,9 +1,9 @@
 /** What a commit promises, on a disk that may forget everything that was not synced. */
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { BoltDb, type BoltOptions } from '../../../../src/server/storage/bolt/db.ts';
 import { SimDisk, type SimDiskOptions } from '../../../simulator/world/disk.ts';
-import { check } from '../../../support/bolt-check.ts';
+import { check } from '../../../support/member/bolt-check.ts';
 import { seeds, sweep } from '../../../support/sweep.ts';
 import { act, contentOf, copyModel, emptyModel, type ModelBucket, printModel, smallHabits } from './model.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { CorruptDatabaseError } from '../../../../src/server/storage/bolt/errors.ts';
 import { parsePage } from '../../../../src/server/storage/bolt/page.ts';
-import { check } from '../../../support/bolt-check.ts';
+import { check } from '../../../support/member/bolt-check.ts';
 import { diskWith, golden } from './golden.ts';
 import { bytes, contentOf, printModel } from './model.ts';
 

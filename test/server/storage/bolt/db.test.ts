@@ -1,15 +1,15 @@
 /** Compares the database with a model through many commits, and checks what is promised to readers meanwhile. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { BoltDb, type BoltOptions } from '../../../../src/server/storage/bolt/db.ts';
 import { BoltUsageError } from '../../../../src/server/storage/bolt/errors.ts';
 import { decodeMetaPage } from '../../../../src/server/storage/bolt/meta.ts';
 import { lastKey } from '../../../../src/server/storage/bolt/tree.ts';
 import { keyBytesMax, type WriteBucket } from '../../../../src/server/storage/bolt/write-bucket.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
-import { check } from '../../../support/bolt-check.ts';
-import { snapshotTo } from '../../../support/bolt-snapshot.ts';
+import { check } from '../../../support/member/bolt-check.ts';
+import { snapshotTo } from '../../../support/member/bolt-snapshot.ts';
 import { seeds, sweep } from '../../../support/sweep.ts';
 import { act, bytes, contentOf, copyModel, emptyModel, latin1, printModel, smallHabits } from './model.ts';
 

@@ -4,7 +4,7 @@ import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { decodeMetaPage, encodeMetaPage } from '../../../../src/server/storage/bolt/meta.ts';
 import { Node } from '../../../../src/server/storage/bolt/node.ts';
 import { parsePage } from '../../../../src/server/storage/bolt/page.ts';
-import { check } from '../../../support/bolt-check.ts';
+import { check } from '../../../support/member/bolt-check.ts';
 import { diskWith, golden, goldenNames } from './golden.ts';
 import { bytes, contentOf, type ModelBucket } from './model.ts';
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
 
 export const goldenNames = ['etcd-3.6.5', 'etcd-3.4.23', 'bbolt-compacted'] as const;

@@ -1,6 +1,6 @@
 /** Pages are read while others are written. */
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { Edits } from '../../../../src/server/storage/bolt/edits.ts';
 import type { Meta } from '../../../../src/server/storage/bolt/meta.ts';
 import { Node } from '../../../../src/server/storage/bolt/node.ts';

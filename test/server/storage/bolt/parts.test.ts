@@ -1,7 +1,7 @@
 /** The parts of the database that decide something without touching a file. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { fitsInline } from '../../../../src/server/storage/bolt/bucket-value.ts';
 import { compareBytes, readU64, writeU64 } from '../../../../src/server/storage/bolt/bytes.ts';
 import { Edits } from '../../../../src/server/storage/bolt/edits.ts';

@@ -1,7 +1,7 @@
 /** The checksums of pages in memory, and the log that stores them. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { PageChecksumError } from '../../../../src/server/storage/bolt/errors.ts';
 import { PageSums, sumOf } from '../../../../src/server/storage/bolt/page-sums.ts';
 import {

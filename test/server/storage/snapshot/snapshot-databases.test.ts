@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { emptyConfState } from '../../../../src/etcd/proto/raftpb.ts';
 import {
   removeCutOffFiles,

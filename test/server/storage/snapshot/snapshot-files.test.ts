@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { emptyConfState, type Snapshot } from '../../../../src/etcd/proto/raftpb.ts';
 import {
   decodeSnapshotBytes,

@@ -2,8 +2,9 @@
  * Uses a WAL in random ways on a simulated disk that loses power, and judges what is found afterwards. The log must be a prefix of what was
  * saved, record by record, and it must have every save that was acknowledged as synced.
  */
+
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { Random } from '../../../../src/base/ports.ts';
-import { seededRandom } from '../../../../src/base/prng.ts';
 import { type Entry, emptyConfState, emptyHardState, type HardState } from '../../../../src/etcd/proto/raftpb.ts';
 import { Wal, type WalOptions, walExists } from '../../../../src/server/storage/wal/wal.ts';
 import { SimDisk, type SimDiskOptions } from '../../../simulator/world/disk.ts';

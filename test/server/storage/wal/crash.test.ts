@@ -1,6 +1,6 @@
 /** What the WAL promises to Raft, on a disk that may forget everything that was not synced. */
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { seeds, sweep } from '../../../support/sweep.ts';
 import { crashes, type End, live } from './crash-workload.ts';
 

@@ -1,6 +1,6 @@
 /** Damage in a WAL is reported with file and offset, and a damaged record is never served. */
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { Entry } from '../../../../src/etcd/proto/raftpb.ts';
 import { readLog } from '../../../../src/server/storage/wal/read.ts';
 import { Wal } from '../../../../src/server/storage/wal/wal.ts';

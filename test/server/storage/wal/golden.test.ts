@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../../src/base/prng.ts';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import { Reader } from '../../../../src/etcd/proto/codec.ts';
 import { raftEntry, raftHardState } from '../../../../src/etcd/proto/raftpb-tables.ts';
 import { recordType, walSnapshot } from '../../../../src/etcd/proto/walpb.ts';

@@ -1,7 +1,7 @@
 /** The syncs of the log that block the event loop: which ones do, and what must hold for them as for all others. */
 import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { Disk, DiskFile } from '../../../../src/base/ports.ts';
-import { seededRandom } from '../../../../src/base/prng.ts';
 import { QuickSyncs } from '../../../../src/server/storage/wal/quick-syncs.ts';
 import { Wal, type WalOptions } from '../../../../src/server/storage/wal/wal.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';

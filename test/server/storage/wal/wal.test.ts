@@ -1,8 +1,8 @@
 /** What callers of the WAL rely on, apart from its survival: order, grouping, errors and segments. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { Disk, DiskFile } from '../../../../src/base/ports.ts';
-import { seededRandom } from '../../../../src/base/prng.ts';
 import { type Entry, emptyConfState } from '../../../../src/etcd/proto/raftpb.ts';
 import type { LogPosition } from '../../../../src/server/storage/wal/log-reader.ts';
 import { readLog } from '../../../../src/server/storage/wal/read.ts';

@@ -3,8 +3,8 @@
  * client's acquire. Other keys go on changing hands, which exposes two sides of a partition that both grant a lock.
  */
 import { invariant } from '../../../../base/assert.ts';
-import { withDeadline } from '../../../../base/deadline.ts';
-import { pollUntil } from '../../../../base/poll-until.ts';
+import { withDeadline } from '../../../../base/async/deadline.ts';
+import { pollUntil } from '../../../../base/async/poll-until.ts';
 import { ok } from '../../../../base/result.ts';
 import type { Requirement } from '../../../history/coverage.ts';
 import { hasChanged, type Phase, type Request } from '../../../history/workloads/history.ts';

@@ -1,10 +1,10 @@
 /** `etcdctl check`: puts a load on a cluster, and judges how it copes. */
 import { randomFillSync } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { bytesOfText } from '../../../../base/byte-text.ts';
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { goQuote } from '../../../../base/go/quote.ts';
 import { ok, type Result } from '../../../../base/result.ts';
+import { bytesOfText } from '../../../../base/text/byte-text.ts';
 import { type CallFailure, errorText } from '../../../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../../../etcd/client/etcd-client.ts';
 import { keyRange } from '../../../../etcd/client/key-range.ts';

@@ -1,5 +1,5 @@
 /** `etcdctl defrag` */
-import { Duration } from '../../../../base/duration.ts';
+import { Duration } from '../../../../base/text/duration.ts';
 import { errorText } from '../../../../etcd/client/call-failure.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
 import { endpointsToAsk } from '../cluster-endpoints.ts';

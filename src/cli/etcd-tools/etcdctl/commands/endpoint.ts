@@ -1,7 +1,7 @@
 /** `etcdctl endpoint`: asks each endpoint by itself. */
 
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
-import { Duration } from '../../../../base/duration.ts';
+import { Duration } from '../../../../base/text/duration.ts';
 import { alarmNames } from '../../../../etcd/alarms.ts';
 import { errorText } from '../../../../etcd/client/call-failure.ts';
 import { alarmAction } from '../../../../etcd/proto/etcdserverpb-maintenance.ts';

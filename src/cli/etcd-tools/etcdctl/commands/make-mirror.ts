@@ -1,6 +1,7 @@
 /** `etcdctl make-mirror`: copies the keys of a cluster to another one, and then each change. */
-import { bytesOfText } from '../../../../base/byte-text.ts';
+
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
+import { bytesOfText } from '../../../../base/text/byte-text.ts';
 import { errorText } from '../../../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../../../etcd/client/etcd-client.ts';
 import { keyRange } from '../../../../etcd/client/key-range.ts';

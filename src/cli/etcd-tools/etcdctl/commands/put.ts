@@ -1,6 +1,7 @@
 /** `etcdctl put` */
-import { bytesOfText } from '../../../../base/byte-text.ts';
+
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
+import { bytesOfText } from '../../../../base/text/byte-text.ts';
 import type { PutRequest } from '../../../../etcd/proto/etcdserverpb-kv.ts';
 import { badArguments } from '../../cobra/failure.ts';
 import type { putFlags } from '../flags.ts';

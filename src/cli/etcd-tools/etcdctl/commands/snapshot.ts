@@ -1,8 +1,8 @@
 /** `etcdctl snapshot save` */
 import { open, rename, rm } from 'node:fs/promises';
-import { Duration } from '../../../../base/duration.ts';
 import { errnoText } from '../../../../base/go/errno.ts';
-import { humanBytes } from '../../../../base/human-bytes.ts';
+import { Duration } from '../../../../base/text/duration.ts';
+import { humanBytes } from '../../../../base/text/human-bytes.ts';
 import { errorText, statusText } from '../../../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../../../etcd/client/etcd-client.ts';
 import { ServerStream } from '../../../../etcd/client/server-stream.ts';

@@ -1,5 +1,5 @@
 /** Chooses the printer of an output format, and loads only that one. */
-import { bytesOfText } from '../../../../base/byte-text.ts';
+import { bytesOfText } from '../../../../base/text/byte-text.ts';
 import { type MethodPath, messagesOf, type RequestOf, type ResponseOf } from '../../../../etcd/proto/methods.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
 import type { OutputFormat } from '../flags.ts';

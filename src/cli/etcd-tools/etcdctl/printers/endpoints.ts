@@ -1,6 +1,6 @@
 /** Prints what etcdctl has asked of each endpoint. Pure. */
 import { goQuote } from '../../../../base/go/quote.ts';
-import { humanBytes } from '../../../../base/human-bytes.ts';
+import { humanBytes } from '../../../../base/text/human-bytes.ts';
 import {
   type HashKvResponse,
   hashKvResponse,

@@ -1,6 +1,6 @@
 /** Prints answers for people, as etcdctl does by default. Pure. */
 
-import { textOfBytes } from '../../../../base/byte-text.ts';
+import { textOfBytes } from '../../../../base/text/byte-text.ts';
 import { alarmNames } from '../../../../etcd/alarms.ts';
 import { prefixEnd } from '../../../../etcd/client/key-range.ts';
 import type { Permission } from '../../../../etcd/proto/authpb.ts';

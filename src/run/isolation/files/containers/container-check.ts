@@ -2,9 +2,9 @@
 
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { Notice } from '../../../../base/notice.ts';
+import type { Notice } from '../../../../base/notices/notice.ts';
+import { qualifier } from '../../../../base/notices/qualifier.ts';
 import { isWithin, movedPath } from '../../../../base/paths.ts';
-import { qualifier } from '../../../../base/qualifier.ts';
 import { tryOr } from '../../../../base/try-or.ts';
 import { resolveLinks } from '../../../../faults/disk/folder.ts';
 import { isAlive, type ListedContainer, type Mount } from '../../../../supervisor/containers/container.ts';

@@ -4,8 +4,8 @@
  */
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
-import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
-import { shellWord } from '../../../../base/shell-word.ts';
+import type { EnvironmentVariables } from '../../../../base/shell/environment-variables.ts';
+import { shellWord } from '../../../../base/shell/shell-word.ts';
 import { tryOr } from '../../../../base/try-or.ts';
 import { findOnPath } from '../../../../supervisor/etcd/binary.ts';
 import { installShims, leaveShimFolder, withoutShims, withShims } from '../../../../supervisor/process/shims.ts';

@@ -8,8 +8,8 @@
  * 3. When any other member is ready, from the member's open files. etcd has then written to the folder, but no client has.
  */
 
-import { isQualifier, type Notice } from '../../../../base/notice.ts';
-import { type Qualifier, qualifier } from '../../../../base/qualifier.ts';
+import { isQualifier, type Notice } from '../../../../base/notices/notice.ts';
+import { type Qualifier, qualifier } from '../../../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { messageOf } from '../../../../base/thrown.ts';
 import { locateDataFolder } from '../../../../faults/disk/folder.ts';

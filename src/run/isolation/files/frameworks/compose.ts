@@ -1,7 +1,7 @@
 /** Reads the logins of the MySQL in a Compose file. Developers often give a server on their machine the same accounts. Pure. */
 import * as z from 'zod';
-import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
 import { maybe, readForeignFile, text } from '../../../../base/files/foreign-file.ts';
+import type { EnvironmentVariables } from '../../../../base/shell/environment-variables.ts';
 import type { ConfiguredDatabase } from '../../servers/configured-servers.ts';
 
 const environmentSchema = z.union([z.array(z.string()), z.record(z.string(), text)]);

@@ -1,7 +1,7 @@
 /** Reads the databases that the Rails, Django and Spring projects of a test configure, and the logins in its Compose file. */
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../../base/shell/environment-variables.ts';
 import { readIfThere } from '../../../../supervisor/small-files.ts';
 import type { RunPlan } from '../../../project/plan.ts';
 import { processSettings } from '../../../project/process-settings.ts';

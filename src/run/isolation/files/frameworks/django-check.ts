@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { pause } from '../../../../base/pause.ts';
+import { pause } from '../../../../base/async/pause.ts';
 import { system } from '../../../../base/system/system.ts';
 import type { SupervisedProcess } from '../../../../supervisor/process/process.ts';
 import { namesIn } from '../../../../supervisor/small-files.ts';

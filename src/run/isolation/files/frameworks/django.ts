@@ -1,5 +1,5 @@
 /** What clusterctl knows of Django. preload/clusterctl_django.py moves its SQLite databases and uploads. Pure. */
-import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../../base/shell/environment-variables.ts';
 import {
   type ConfiguredServers,
   type DatabaseSettings,

@@ -1,7 +1,7 @@
 /** Reads `config/database.yml` of Rails. It needs the parser of YAML, so tests load it late. Pure. */
 import * as z from 'zod';
-import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
 import { maybe, readForeignFile, text } from '../../../../base/files/foreign-file.ts';
+import type { EnvironmentVariables } from '../../../../base/shell/environment-variables.ts';
 import {
   type ConfiguredServers,
   computed,

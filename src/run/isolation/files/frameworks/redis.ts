@@ -1,6 +1,6 @@
 /** What clusterctl knows of an entry that is a plain `redis-server` or `valkey-server`. Its last flag overrides all others. Pure. */
 import { resolve } from 'node:path';
-import { shellWord, shellWords } from '../../../../base/shell-word.ts';
+import { shellWord, shellWords } from '../../../../base/shell/shell-word.ts';
 
 export interface RedisEntry {
   readonly command: string;

@@ -1,5 +1,5 @@
 /** Reads the data source and the port from Spring Boot's `application.properties`. Pure. */
-import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
+import type { EnvironmentVariables } from '../../../../base/shell/environment-variables.ts';
 import { isLocalhost, parseConnectionString, schemeOf } from '../../../../supervisor/services/connection-string.ts';
 import { protocolOfScheme } from '../../../../supervisor/services/protocols.ts';
 import type { ConfiguredDatabase } from '../../servers/configured-servers.ts';

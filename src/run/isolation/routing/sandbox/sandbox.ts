@@ -2,10 +2,11 @@
  * Without the tap, the kernel denies the programs of a test the outside servers that the policy does not allow. It cannot redirect a call, so a client
  * that follows neither the variables nor a preloaded file fails, and development's data stays.
  */
-import { listed } from '../../../../base/english.ts';
-import { type Qualifier, qualifier } from '../../../../base/qualifier.ts';
+
+import { type Qualifier, qualifier } from '../../../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { system } from '../../../../base/system/system.ts';
+import { listed } from '../../../../base/text/english.ts';
 import type { Target } from '../../../../supervisor/ports/quiet-check.ts';
 import type { CallerRole } from '../../policy/policy.ts';
 import { describeServer, type OutsideServer } from '../../servers/named-servers.ts';

@@ -1,7 +1,7 @@
 /** The sandbox of macOS, through `sandbox-exec`. */
 import type { Socket } from 'node:net';
 import { err, ok, type Result } from '../../../../base/result.ts';
-import { runShell } from '../../../../base/shell.ts';
+import { runShell } from '../../../../base/shell/shell.ts';
 import type { TestSockets } from '../../servers/test-sockets.ts';
 import type { Denied, Mechanism } from './mechanism.ts';
 

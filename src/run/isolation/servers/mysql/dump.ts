@@ -2,10 +2,10 @@
 import { closeSync } from 'node:fs';
 import type { Writable } from 'node:stream';
 import { newAuthority } from '../../../../base/certificates/authority.ts';
-import { listed } from '../../../../base/english.ts';
-import { humanBytes } from '../../../../base/human-bytes.ts';
-import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { listed } from '../../../../base/text/english.ts';
+import { humanBytes } from '../../../../base/text/human-bytes.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import { messageOf } from '../../../../base/thrown.ts';
 import { archiveOf, fullDisk, openUnnamedFile, sizeOf, withProgress } from '../archive.ts';
 import type { Development, Dump, Logins } from '../kind.ts';

@@ -2,7 +2,7 @@
  * Finds the statements of a test that need a database which its private MySQL lacks. They are read from the server's general log, because
  * clients use TLS, and no catalog records that a database has been listed. Pure.
  */
-import { plainText } from '../../../../base/plain-text.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import type { LeftOutDatabase } from '../kind.ts';
 
 export const generalLog = 'general.log';

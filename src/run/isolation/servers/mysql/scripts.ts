@@ -1,5 +1,5 @@
 /** The scripts that fill the data folder of a private MySQL, and that serve it. No program reads an option file. Pure. */
-import { shellWord } from '../../../../base/shell-word.ts';
+import { shellWord } from '../../../../base/shell/shell-word.ts';
 import { inPrivateFolder } from '../server-process.ts';
 import { type MysqlAccess, noLoginFile } from './access.ts';
 import type { Flags } from './settings.ts';

@@ -1,6 +1,6 @@
 /** A connection to a MySQL or MariaDB. Its methods reject with the server's error, which has an `errno`. */
 import { type Connection, createConnection } from 'mysql2';
-import { isObject } from '../../../../base/json-check.ts';
+import { isObject } from '../../../../base/json/json-check.ts';
 import type { Target } from '../../../../supervisor/ports/quiet-check.ts';
 import type { Login } from '../kind.ts';
 

@@ -2,8 +2,8 @@
 import { ftruncateSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import { messageOf } from '../../../../base/thrown.ts';
 import { fullDisk } from '../archive.ts';
 import { finished } from '../place.ts';

@@ -1,7 +1,8 @@
 /** Chooses the databases of development's MySQL and their readers, and refuses what a copy cannot isolate. Only reads. */
-import { listed } from '../../../../base/english.ts';
-import { plainText } from '../../../../base/plain-text.ts';
+
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { listed } from '../../../../base/text/english.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import { type SizedDatabase, sizeOf, sizeRefusal } from '../archive.ts';
 import type { LeftOutDatabase, Logins } from '../kind.ts';
 import { serviceRemedy } from '../service-remedy.ts';

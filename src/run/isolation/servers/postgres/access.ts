@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import { tryOr } from '../../../../base/try-or.ts';
 import type { Development, Login, Logins } from '../kind.ts';
 import {

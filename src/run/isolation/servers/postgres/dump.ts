@@ -1,9 +1,9 @@
 /** Loads the roles, the settings and the named databases of development's PostgreSQL into a new data folder, and keeps that as an archive. */
 import { randomBytes } from 'node:crypto';
 import { escapeIdentifier, escapeLiteral } from 'pg';
-import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
-import { shellWord } from '../../../../base/shell-word.ts';
+import { shellWord } from '../../../../base/shell/shell-word.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import { archiveOf, sizeOf, sizeRefusal } from '../archive.ts';
 import type { Development, Dump, Logins } from '../kind.ts';
 import { finished } from '../place.ts';

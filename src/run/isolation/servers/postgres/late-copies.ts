@@ -1,7 +1,7 @@
 /** Copies a database into a running private PostgreSQL at its first use. The server's catalog says which names are still placeholders. */
 import type { Writable } from 'node:stream';
-import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import { sizeRefusal } from '../archive.ts';
 import type { FrontendServer, RunningServer } from '../kind.ts';
 import { finished } from '../place.ts';

@@ -1,8 +1,8 @@
 /** Sends dumps of development's databases to a psql that loads them into a private server. */
 import { Transform, type Writable } from 'node:stream';
 import { escapeLiteral } from 'pg';
-import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import { fullDisk, withProgress } from '../archive.ts';
 import { finished } from '../place.ts';
 import { loginRemedy } from './query.ts';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { Client } from 'pg';
-import type { EnvironmentVariables } from '../../../../base/environment-variables.ts';
-import { isObject } from '../../../../base/json-check.ts';
+import { isObject } from '../../../../base/json/json-check.ts';
+import type { EnvironmentVariables } from '../../../../base/shell/environment-variables.ts';
 import { system } from '../../../../base/system/system.ts';
 import { messageOf } from '../../../../base/thrown.ts';
 import { tryOr } from '../../../../base/try-or.ts';

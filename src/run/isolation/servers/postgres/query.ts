@@ -1,8 +1,8 @@
 /** Sends a query to development's PostgreSQL with its own psql, which also works within a container. */
 import { escapeLiteral } from 'pg';
 import type * as z from 'zod';
-import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import { tryOr } from '../../../../base/try-or.ts';
 import { finished } from '../place.ts';
 import { serviceRemedy } from '../service-remedy.ts';

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import * as z from 'zod';
-import { listed } from '../../../../base/english.ts';
-import { plainText } from '../../../../base/plain-text.ts';
 import { ok, type Result } from '../../../../base/result.ts';
+import { listed } from '../../../../base/text/english.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import { tryOr } from '../../../../base/try-or.ts';
 import { commandOf } from '../place.ts';
 import type { PostgresAccess } from './access.ts';

@@ -1,8 +1,8 @@
 /** Inspects development's PostgreSQL, and refuses what a copy cannot isolate. Only reads. */
 import * as z from 'zod';
-import { listed } from '../../../../base/english.ts';
-import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { listed } from '../../../../base/text/english.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import type { PostgresAccess, Reader } from './access.ts';
 import { loginRemedy, query, textArray } from './query.ts';
 

@@ -2,9 +2,9 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { listed } from '../../../../base/english.ts';
-import { plainText } from '../../../../base/plain-text.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { listed } from '../../../../base/text/english.ts';
+import { plainText } from '../../../../base/text/plain-text.ts';
 import type { RespValue } from '../../../../faults/protocols/redis/resp.ts';
 import type { Development, Dump, Logins } from '../kind.ts';
 import { commandOf, containerAt, ownerOf, type Place, programFolders } from '../place.ts';
