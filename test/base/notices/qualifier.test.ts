@@ -27,7 +27,7 @@ it('a crash prevents a pass unless its own code is accepted', () => {
 it('harm ends a test and prevents a pass, whatever is accepted', () => {
   const harmful = qualifierCodes.map((code) => qualifier(code, 'a')).filter(endsTest);
   expect(harmful.map(({ code }) => code).join(' ')).toBe(
-    'changes-data unseen-data stray-etcdctl default-endpoint port-in-use other-run other-host undeclared-server no-private-server ' +
+    'changes-data unseen-data stray-etcdctl default-endpoint port-in-use other-run other-host undeclared-server no-private-server private-server-died ' +
       'trials-change-data taken-over reaches-development',
   );
   for (const item of harmful)
