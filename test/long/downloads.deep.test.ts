@@ -131,6 +131,10 @@ describe.skipIf(!canRun)(`the downloads (they need root, ${needed.join(', ')})`,
       expect(printed).toMatch(/User alice created[\s\S]*greeting\nhello$/);
     });
 
+    it('prints a guide', async () => {
+      expect(await use('clusterctl help run-a-procfile')).toMatch(/^# Run a Procfile\n/);
+    });
+
     it('copies the examples', async () => {
       const printed = await use('clusterctl chaos init; clusterctl chaos init --from two-holders; ls . two-holders');
       expect(printed).toMatch(/chaos\.schema\.json\nleader-loss\.yaml\n[\s\S]*\nbuggy\.mjs\n/);

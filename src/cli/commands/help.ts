@@ -1,7 +1,7 @@
 /** `clusterctl help` and `--help` print the overview, the help of one command, or a guide. */
 
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readOwnFile } from '../../base/own-files.ts';
 import { manualFolder } from '../../run/programs/programs.ts';
 import { defineCommand, listAllCommands, listCommands, loadCommand, namesIn } from '../command-line/command.ts';
 import { commandHelp, guides, guideText, overview, sectionText } from '../command-line/help.ts';
@@ -19,7 +19,7 @@ export const command = defineCommand({
   async run({ words: [name = '', word = ''], commands }) {
     if (name === 'variables') return print(`${variableSections.map(sectionText).join('\n\n')}\n`);
     if (guides.includes(name))
-      return print(guideText(readFileSync(join(manualFolder, 'guides', `${name}.md`), 'utf8')));
+      return print(guideText(readOwnFile(join(manualFolder, 'guides', `${name}.md`)).toString()));
     const named = await loadCommand(commands, name);
     if (named === null) return print(overview(await listAllCommands(commands)));
     const subcommands = (await named.subcommands?.()) ?? {};

@@ -75,6 +75,19 @@ describe('other commands', () => {
     },
   );
 
+  it('prints each guide that the overview names, without the targets of its links', async () => {
+    const overview = clusterctl('--help');
+    await overview.ended;
+    const names = overview.stdout.toString().match(/(?<=guide: clusterctl help )[\w-]+/g) ?? [];
+    expect(names).toHaveLength(3);
+    for (const name of names) {
+      const run = clusterctl('help', name);
+      expect((await run.ended).code).toBe(0);
+      expect(run.stdout.toString()).toMatch(/^# .*\n## 1\. /s);
+      expect(run.stdout.toString()).not.toContain('.md)');
+    }
+  });
+
   it('prints the usage for each way to ask for help', async () => {
     for (const args of [[], ['help'], ['--help'], ['start', '-h']]) {
       const run = clusterctl(...args);
