@@ -1,4 +1,5 @@
 /** The messages of the Maintenance service. */
+import { sizeVarint, Writer } from './codec.ts';
 import { headerField } from './etcdserverpb-header.ts';
 import {
   bool,
@@ -89,6 +90,17 @@ export const snapshotResponse = message('SnapshotResponse', {
   blob: single(3, 'blob', bytes),
   version: single(4, 'version', string),
 });
+
+/** Encodes a SnapshotResponse without a header, in parts. One of them is the blob itself, which must not be empty. */
+export function snapshotResponseParts(remainingBytes: number, blob: Uint8Array, version: string): Uint8Array[] {
+  const zero = snapshotResponse.create();
+  const before = { ...zero, remainingBytes };
+  const head = Writer.sized(snapshotResponse.size(before) + 1 + sizeVarint(blob.length));
+  snapshotResponse.write(head, before);
+  head.byte(0x1a);
+  head.varint(blob.length);
+  return [head.bytes, blob, snapshotResponse.encode({ ...zero, version })];
+}
 
 export const moveLeaderRequest = message('MoveLeaderRequest', { targetId: single(1, 'targetID', uint64) });
 export const moveLeaderResponse = message('MoveLeaderResponse', { header: headerField });

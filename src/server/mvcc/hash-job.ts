@@ -8,6 +8,7 @@
  * revision itself, which versions before 3.5.16 delete.
  */
 import { crc32c } from '../../base/algorithms/crc32c.ts';
+import { PageWindow } from '../storage/bolt/page-window.ts';
 import type { IndexCursor, KeyIndex } from './key-index.ts';
 import type { RecordLog } from './record-log.ts';
 import { tombstoneKeyBytes, writeBucketKey } from './revision.ts';
@@ -56,6 +57,7 @@ export class HashJob {
   readonly #cursor: IndexCursor = { key: null };
   readonly #bucketKey = new Uint8Array(tombstoneKeyBytes);
   readonly #pace = new Pace();
+  readonly #window = new PageWindow();
   #phase: 'keys' | 'records' | 'done';
   #leavesOutUnseen: boolean;
   #main = 0;
@@ -97,7 +99,7 @@ export class HashJob {
   #hashRecords(work: number): void {
     const { log, revision, compactRevision } = this.#scope;
     const bucketKey = this.#bucketKey;
-    const cursor = log.cursor(this.#main, this.#sub);
+    const cursor = log.cursor(this.#main, this.#sub, this.#window);
     let left = work;
     let crc = this.#crc;
     while (cursor.next() && cursor.main <= revision) {

@@ -9,6 +9,7 @@
 import { invariant } from '../../base/assert.ts';
 import type { Writer } from '../../etcd/proto/codec.ts';
 import type { Backend, BackendCursor } from '../storage/backend/backend.ts';
+import { PageWindow } from '../storage/bolt/page-window.ts';
 import { RecentRecords, type RecordCursor } from './recent-records.ts';
 import { RecordCache } from './record-cache.ts';
 import {
@@ -26,6 +27,19 @@ import { RevisionSet } from './revision-set.ts';
 interface PendingDrops {
   readonly batch: number;
   readonly revisions: RevisionSet;
+}
+
+/**
+ * The most that one scan adds to the cache, in bytes. So a range that is read once evicts little, and one that is read often is soon cached
+ * whole.
+ */
+const scanCacheBytesMax = 2 * 1024 * 1024;
+
+/** What one scan needs to read its records. It must not be shared. */
+export class ScanMemory {
+  readonly window = new PageWindow();
+  /** The size of the records that it has read from the backend. */
+  readBytes = 0;
 }
 
 export class RecordLog {
@@ -50,8 +64,8 @@ export class RecordLog {
     return writer;
   }
 
-  /** Returns the record of a put, which must exist. Valid until the end of the event loop's turn. */
-  read(main: number, sub: number): Uint8Array {
+  /** Returns the record of a put, which must exist. Valid until the end of the event loop's turn, or the next read of `scan`. */
+  read(main: number, sub: number, scan?: ScanMemory): Uint8Array {
     if (this.#recent.covers(main, sub)) {
       const record = this.#recent.read(main, sub);
       if (record === null) invariant(false, `revision ${main}.${sub} of the index has a record`);
@@ -60,18 +74,22 @@ export class RecordLog {
     const cached = this.#cache.get(main, sub);
     if (cached !== null) return cached;
     writeBucketKey(this.#key, main, sub, false);
-    const record = this.#backend.get('key', this.#putKey);
+    const record = this.#backend.get('key', this.#putKey, scan?.window);
     if (record === null) invariant(false, `revision ${main}.${sub} of the index is in the database`);
-    this.#cache.add(main, sub, record);
+    if (scan !== undefined) scan.readBytes += record.length;
+    if (scan === undefined || scan.readBytes <= scanCacheBytesMax) this.#cache.add(main, sub, record);
     return record;
   }
 
-  /** Returns a cursor over the records from a revision on. It is valid until the turn ends, or records are dropped or appended. */
-  cursor(main: number, sub: number): RecordCursor {
+  /**
+   * Returns a cursor over the records from a revision on. It is valid until the turn ends, or records are dropped or appended. With a
+   * window, each record is valid only until the next one.
+   */
+  cursor(main: number, sub: number, window?: PageWindow): RecordCursor {
     const recent = this.#recent.cursor(main, sub);
     if (this.#recent.covers(main, sub)) return recent;
     writeBucketKey(this.#key, main, sub, false);
-    const stored = this.#backend.seek('key', this.#putKey);
+    const stored = this.#backend.seek('key', this.#putKey, window);
     return new StoredCursor(stored, recent, this.#recent.firstMain, this.#recent.firstSub, (m, s) =>
       this.#isDropped(m, s),
     );

@@ -4,7 +4,7 @@
  */
 import type { EncodedKeyValue } from '../../etcd/proto/mvccpb.ts';
 import type { KeyIndex } from './key-index.ts';
-import type { RecordLog } from './record-log.ts';
+import { type RecordLog, ScanMemory } from './record-log.ts';
 import { RevisionList } from './revision-list.ts';
 import type { RangeOptions } from './store-types.ts';
 
@@ -27,6 +27,7 @@ export class Scan {
   readonly #scope: ScanScope;
   readonly #options: RangeOptions;
   readonly #found = new RevisionList();
+  readonly #memory = new ScanMemory();
   #from: Uint8Array;
 
   constructor(scope: ScanScope, options: RangeOptions) {
@@ -59,9 +60,9 @@ export class Scan {
     return false;
   }
 
-  /** Returns the key-value at a position in key order. Valid until the end of the event loop's turn. */
+  /** Returns the key-value at a position in key order. Valid until the next call, or the end of the event loop's turn. */
   read(place: number): EncodedKeyValue {
-    return this.#scope.log.read(this.#found.mains[place] as number, this.#found.subs[place] as number);
+    return this.#scope.log.read(this.#found.mains[place] as number, this.#found.subs[place] as number, this.#memory);
   }
 
   /** Must be called once by whoever opened the scan. */

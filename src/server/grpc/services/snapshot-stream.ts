@@ -1,7 +1,7 @@
 /** Maintenance.Snapshot: sends the database in pieces, followed by its SHA-256. */
 import { createHash } from 'node:crypto';
 import { statusCode } from '../../../etcd/grpc/status.ts';
-import { snapshotRequest, snapshotResponse } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
+import { snapshotRequest, snapshotResponseParts } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import type { MemberApi } from '../../member/api.ts';
 import type { StreamCall, StreamHandler } from '../stream-call.ts';
 import type { Admission } from './admission.ts';
@@ -46,10 +46,12 @@ export function snapshotStream(member: MemberApi, admission: Admission, events: 
 }
 
 async function send(member: MemberApi, call: StreamCall, events: SnapshotEvents): Promise<void> {
-  const cancelled = new Promise<void>((done) => call.onCancel(done));
   let isCancelled = false;
-  void cancelled.then(() => {
+  let resume = (): void => {};
+  call.onDrain(() => resume());
+  call.onCancel(() => {
     isCancelled = true;
+    resume();
   });
   try {
     const version = member.notedStorageVersion();
@@ -59,16 +61,18 @@ async function send(member: MemberApi, call: StreamCall, events: SnapshotEvents)
       const hash = createHash('sha256');
       let left = snapshot.bytes;
       for await (const chunk of snapshot.chunks()) {
+        hash.update(chunk);
         for (let from = 0; from < chunk.length; from += blobBytes) {
           if (isCancelled) return;
           const blob = chunk.subarray(from, from + blobBytes);
-          hash.update(blob);
           left -= blob.length;
-          const isTaken = call.write(snapshotResponse.encode({ header: null, remainingBytes: left, blob, version }));
-          if (!isTaken) await Promise.race([drained(call), cancelled]);
+          if (call.writeParts(snapshotResponseParts(left, blob, version)) || isCancelled) continue;
+          await new Promise<void>((done) => {
+            resume = done;
+          });
         }
       }
-      call.write(snapshotResponse.encode({ header: null, remainingBytes: 0, blob: hash.digest(), version }));
+      call.writeParts(snapshotResponseParts(0, hash.digest(), version));
       call.end();
       events.sentSnapshot(snapshot.bytes, version);
     } finally {
@@ -77,8 +81,4 @@ async function send(member: MemberApi, call: StreamCall, events: SnapshotEvents)
   } catch (error) {
     call.fail({ code: statusCode.unknown, message: error instanceof Error ? error.message : String(error) });
   }
-}
-
-function drained(call: StreamCall): Promise<void> {
-  return new Promise((done) => call.onDrain(done));
 }

@@ -6,6 +6,7 @@
  * writer (the index and record log of mvcc, membership, lessor, alarms), which is authoritative while the member runs.
  */
 import type { Writer } from '../../../etcd/proto/codec.ts';
+import type { PageWindow } from '../bolt/page-window.ts';
 
 /** etcd's buckets (server/storage/schema/bucket.go). */
 export const bucketNames = [
@@ -41,16 +42,22 @@ export interface BackendCursor {
   readonly valueEnd: number;
 }
 
-/** Reads a database synchronously. Throws if a page cannot be read or is damaged. */
+/**
+ * Reads a database synchronously. Throws if a page cannot be read or is damaged. A long read passes its own window, and must then be done
+ * with each value before it gets the next one.
+ */
 export interface BackendReader {
-  get(bucket: BucketName, key: Uint8Array): Uint8Array | null;
+  get(bucket: BucketName, key: Uint8Array, window?: PageWindow): Uint8Array | null;
   /** Returns a cursor that starts at the first key that is not below `from`. */
-  seek(bucket: BucketName, from: Uint8Array): BackendCursor;
+  seek(bucket: BucketName, from: Uint8Array, window?: PageWindow): BackendCursor;
 }
 
 export interface BackendSnapshot {
   readonly bytes: number;
-  /** Returns the file as of the snapshot, in order. Each chunk has at most a few hundred KiB, and little is read ahead of the consumer. */
+  /**
+   * Returns the file as of the snapshot, in order. Each chunk has at most a few hundred KiB, and little is read ahead of the consumer. A
+   * chunk belongs to the consumer: its memory is not used again.
+   */
   chunks(): AsyncIterable<Uint8Array>;
   /** Releases the snapshot's pages. Must be called once, whether or not the chunks were read. */
   release(): void;

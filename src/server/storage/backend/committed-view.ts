@@ -3,6 +3,7 @@ import type { CorruptDatabaseError } from '../bolt/errors.ts';
 import type { Meta } from '../bolt/meta.ts';
 import type { Span } from '../bolt/node.ts';
 import type { PageSums } from '../bolt/page-sums.ts';
+import type { PageWindow } from '../bolt/page-window.ts';
 import { bucketNow, getNow, type NamedBucket, SyncCursor } from '../bolt/sync-bucket.ts';
 import { SyncPager } from '../bolt/sync-pager.ts';
 import type { BackendCursor, BucketName } from './backend.ts';
@@ -57,14 +58,14 @@ export class CommittedView {
   }
 
   /** Throws if the page cannot be read or is damaged. The member must then not go on. */
-  get(bucket: BucketName, key: Uint8Array): Uint8Array | null {
+  get(bucket: BucketName, key: Uint8Array, window?: PageWindow): Uint8Array | null {
     const stored = this.#bucket(bucket);
-    return stored === null ? null : getNow(this.#pager, stored, key);
+    return stored === null ? null : getNow(this.#pager, stored, key, window);
   }
 
-  seek(bucket: BucketName, from: Uint8Array): BackendCursor {
+  seek(bucket: BucketName, from: Uint8Array, window?: PageWindow): BackendCursor {
     const stored = this.#bucket(bucket);
-    return stored === null ? nothing : new SyncCursor(this.#pager, stored, from);
+    return stored === null ? nothing : new SyncCursor(this.#pager, stored, from, window);
   }
 
   /** Returns null in a file that the engine has not completed yet. */

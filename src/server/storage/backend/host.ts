@@ -2,6 +2,7 @@
 import { invariant } from '../../../base/assert.ts';
 import type { Clock, Timer } from '../../../base/ports.ts';
 import type { Writer } from '../../../etcd/proto/codec.ts';
+import type { PageWindow } from '../bolt/page-window.ts';
 import { readMark } from '../schema/meta.ts';
 import {
   type Backend,
@@ -115,12 +116,12 @@ export class BackendHost implements Backend {
     else if (this.#timer === null && this.#buffer.count > 0) this.#startTimer();
   }
 
-  get(bucket: BucketName, key: Uint8Array): Uint8Array | null {
-    return this.#engine.view.get(bucket, key);
+  get(bucket: BucketName, key: Uint8Array, window?: PageWindow): Uint8Array | null {
+    return this.#engine.view.get(bucket, key, window);
   }
 
-  seek(bucket: BucketName, from: Uint8Array): BackendCursor {
-    return this.#engine.view.seek(bucket, from);
+  seek(bucket: BucketName, from: Uint8Array, window?: PageWindow): BackendCursor {
+    return this.#engine.view.seek(bucket, from, window);
   }
 
   size(): number {

@@ -1,6 +1,7 @@
 /** A Backend over a database that must not change. Whatever would change it throws. */
 import type { Writer } from '../../../etcd/proto/codec.ts';
 import { BoltUsageError } from '../bolt/errors.ts';
+import type { PageWindow } from '../bolt/page-window.ts';
 import type { Backend, BackendCursor, BackendReader, BucketName, OpenSnapshot } from './backend.ts';
 
 export class ReadOnlyBackend implements Backend {
@@ -17,12 +18,12 @@ export class ReadOnlyBackend implements Backend {
     this.#reader = reader;
   }
 
-  get(bucket: BucketName, key: Uint8Array): Uint8Array | null {
-    return this.#reader.get(bucket, key);
+  get(bucket: BucketName, key: Uint8Array, window?: PageWindow): Uint8Array | null {
+    return this.#reader.get(bucket, key, window);
   }
 
-  seek(bucket: BucketName, from: Uint8Array): BackendCursor {
-    return this.#reader.seek(bucket, from);
+  seek(bucket: BucketName, from: Uint8Array, window?: PageWindow): BackendCursor {
+    return this.#reader.seek(bucket, from, window);
   }
 
   put(): Writer {

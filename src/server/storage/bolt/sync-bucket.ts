@@ -3,7 +3,8 @@ import { decodeBucketValue, printName, type StoredBucket } from './bucket-value.
 import { CorruptDatabaseError } from './errors.ts';
 import { childIndexFor, indexOf, lowerBound } from './items.ts';
 import type { Page } from './page.ts';
-import type { SyncPager } from './sync-pager.ts';
+import type { PageWindow } from './page-window.ts';
+import { aheadBytesMax, type SyncPager } from './sync-pager.ts';
 
 const noBytes = new Uint8Array(0);
 
@@ -13,8 +14,8 @@ export interface NamedBucket extends StoredBucket {
 }
 
 /** Returns the value of a key, or null if there is none or it is a bucket. The value is a view of a page, and must not be changed. */
-export function getNow(pager: SyncPager, bucket: NamedBucket, key: Uint8Array): Uint8Array | null {
-  const leaf = leafFor(pager, bucket, key);
+export function getNow(pager: SyncPager, bucket: NamedBucket, key: Uint8Array, window?: PageWindow): Uint8Array | null {
+  const leaf = leafFor(pager, bucket, key, window);
   const index = indexOf(leaf, key);
   return index < 0 || leaf.isBucket(index) ? null : leaf.value(index);
 }
@@ -29,18 +30,21 @@ export function bucketNow(pager: SyncPager, name: Uint8Array): NamedBucket | nul
   return { root: decoded.value.root, sequence: decoded.value.sequence, name: printName(name) };
 }
 
-function leafFor(pager: SyncPager, bucket: NamedBucket, key: Uint8Array): Page {
+function leafFor(pager: SyncPager, bucket: NamedBucket, key: Uint8Array, window?: PageWindow): Page {
   let page = rootOf(pager, bucket);
-  while (!page.isLeaf) page = pager.load(page.childPage(childIndexFor(page, key)), bucket.name);
+  while (!page.isLeaf) page = childOf(pager, page, childIndexFor(page, key), bucket.name, window);
   return page;
+}
+
+function childOf(pager: SyncPager, branch: Page, index: number, bucket: string, window: PageWindow | undefined): Page {
+  const id = branch.childPage(index);
+  return window === undefined ? pager.load(id, bucket) : pager.loadThrough(window, id, bucket);
 }
 
 function rootOf(pager: SyncPager, { root, name }: NamedBucket): Page {
   return typeof root === 'number' ? pager.load(root, name) : root;
 }
 
-/** The most bytes that a cursor reads at once: some thousand records, which takes a fraction of a millisecond. */
-const windowBytesMax = 256 * 1024;
 /** Scans of more pages do not use the cache. Checking for single cached pages would slow them down. */
 const shortScanPages = 16;
 
@@ -51,7 +55,7 @@ interface Level {
 
 /**
  * Iterates over a bucket in ascending order, from the first key that is not before `from`. The further it gets, the more it reads ahead,
- * without the cache. Valid until the pager moves.
+ * without the cache. Valid until the pager moves, or another read uses its window.
  */
 export class SyncCursor {
   /** The page that holds the current pair; see BackendCursor. */
@@ -65,10 +69,12 @@ export class SyncCursor {
   readonly #branches: Level[] = [];
   #leaf: Page;
   #index: number;
-  #window = 1;
+  readonly #window: PageWindow | undefined;
+  #pagesAtOnce = 1;
 
-  constructor(pager: SyncPager, bucket: NamedBucket, from: Uint8Array) {
+  constructor(pager: SyncPager, bucket: NamedBucket, from: Uint8Array, window?: PageWindow) {
     this.#pager = pager;
+    this.#window = window;
     this.#bucketName = bucket.name;
     const leaf = this.#descend(rootOf(pager, bucket), (page) => childIndexFor(page, from));
     this.#leaf = leaf;
@@ -115,7 +121,7 @@ export class SyncCursor {
     while (!page.isLeaf) {
       const index = indexIn(page);
       this.#branches.push({ page, index });
-      page = this.#pager.load(page.childPage(index), this.#bucketName);
+      page = childOf(this.#pager, page, index, this.#bucketName, this.#window);
     }
     return page;
   }
@@ -139,14 +145,15 @@ export class SyncCursor {
   /** Returns the leaf below the current child of the last branch. The leaves after it are read at the same time. */
   #leafAhead({ page, index }: Level): Page {
     const id = page.childPage(index);
-    const cached = this.#window <= shortScanPages ? this.#pager.cached(id) : null;
-    const known = cached ?? this.#pager.ahead(id, this.#bucketName);
+    const pager = this.#pager;
+    const cached = this.#pagesAtOnce <= shortScanPages ? pager.cached(id) : null;
+    const known = cached ?? pager.ahead(id, this.#bucketName, this.#window);
     if (known !== null) return known;
-    const windowMax = Math.max(1, Math.floor(windowBytesMax / this.#pager.pageSize));
-    this.#window = Math.min(this.#window * 2, windowMax);
+    const pagesMax = Math.max(1, Math.floor(aheadBytesMax / pager.pageSize));
+    this.#pagesAtOnce = Math.min(this.#pagesAtOnce * 2, pagesMax);
     const ids: number[] = [];
-    for (let i = index; i < page.count && ids.length < this.#window; i++) ids.push(page.childPage(i));
-    this.#pager.readAhead(ids, windowBytesMax, this.#bucketName);
-    return this.#pager.ahead(id, this.#bucketName) ?? this.#pager.load(id, this.#bucketName);
+    for (let i = index; i < page.count && ids.length < this.#pagesAtOnce; i++) ids.push(page.childPage(i));
+    pager.readAhead(ids, aheadBytesMax, this.#bucketName, this.#window);
+    return pager.ahead(id, this.#bucketName, this.#window) ?? pager.load(id, this.#bucketName);
   }
 }

@@ -9,7 +9,13 @@ import type { Span } from './node.ts';
 import type { Page } from './page.ts';
 import { PageCache } from './page-cache.ts';
 import type { PageSums } from './page-sums.ts';
+import type { PageRun, PageWindow } from './page-window.ts';
 import { assertRead, checkedBytes, type PageSource, runEnd, soundPage } from './pager.ts';
+
+/** The most bytes that are read ahead at once: some thousand records, which takes a fraction of a millisecond. */
+export const aheadBytesMax = 256 * 1024;
+/** Look-ups count as sequential if they skip fewer pages than this, such as the branches between leaves. */
+const skippedPagesMax = 4;
 
 export class SyncPager implements PageSource {
   /** Called for all damage that is found, before the error is thrown. */
@@ -20,8 +26,10 @@ export class SyncPager implements PageSource {
   readonly #file: DiskFile;
   readonly #cache: PageCache;
   #current: Meta;
-  /** Consecutive pages that were read ahead, and not checked yet. A scan in steps finds them again with the cursor of its next step. */
-  #ahead: { readonly first: number; readonly bytes: Uint8Array } | null = null;
+  /** Identifies this file at the current commit. */
+  #state = Symbol();
+  /** What was read ahead without a window. Its memory is never overwritten. A scan in steps finds it again with the cursor of its next step. */
+  #ahead: PageRun | null = null;
 
   constructor(path: string, file: DiskFile, meta: Meta, cacheBytesMax: number, sums: PageSums | null) {
     this.path = path;
@@ -47,7 +55,7 @@ export class SyncPager implements PageSource {
       // Pages above the old high-water mark were never read.
       for (let id = page; id < Math.min(page + pages, highWater); id++) this.#cache.delete(id);
     }
-    this.#ahead = null;
+    this.#state = Symbol();
     this.#current = meta;
   }
 
@@ -58,7 +66,7 @@ export class SyncPager implements PageSource {
   load(id: number, bucket: string): Page {
     const cached = this.#cache.get(id);
     if (cached !== null) return cached;
-    const page = this.#guard(bucket, () => this.#pageFrom(this.#readPages(id, this.pageSize), id));
+    const page = this.#guard(bucket, () => this.#pageFrom(this.#readPage(id), 0, id));
     this.#cache.add(page);
     return page;
   }
@@ -67,23 +75,58 @@ export class SyncPager implements PageSource {
     return this.#cache.get(id);
   }
 
+  /**
+   * Returns a page as `load` does, but reads a leaf that is not cached into the window. The longer the leaves follow each other in the file,
+   * the more of them are read at once.
+   */
+  loadThrough(window: PageWindow, id: number, bucket: string): Page {
+    const cached = this.#cache.get(id);
+    if (cached !== null) return cached;
+    const page = this.ahead(id, bucket, window) ?? this.#readOn(window, id, bucket);
+    return page.isLeaf ? page : this.load(id, bucket);
+  }
+
   /** Reads as many of the pages `ids` as one read of at most `bytesMax` reaches, for `ahead`. They are not cached. */
-  readAhead(ids: readonly number[], bytesMax: number, bucket: string): void {
+  readAhead(ids: readonly number[], bytesMax: number, bucket: string, window?: PageWindow): void {
     const [first = 0] = ids;
     const last = ids[runEnd(ids, 0, Math.max(1, Math.floor(bytesMax / this.pageSize))) - 1] ?? first;
-    this.#ahead = {
-      first,
-      bytes: this.#guard(bucket, () => this.#readPages(first, (last + 1 - first) * this.pageSize)),
-    };
+    this.#readRun(first, last + 1 - first, bucket, window);
   }
 
   /** Returns a page if it was read ahead. Throws as `load` does. */
-  ahead(id: number, bucket: string): Page | null {
-    if (this.#ahead === null) return null;
-    const { first, bytes } = this.#ahead;
-    const start = (id - first) * this.pageSize;
-    if (start < 0 || start >= bytes.length) return null;
-    return this.#guard(bucket, () => this.#pageFrom(bytes.subarray(start), id));
+  ahead(id: number, bucket: string, window?: PageWindow): Page | null {
+    const run = window === undefined ? this.#ahead : window.run;
+    if (run?.state !== this.#state) return null;
+    const start = (id - run.first) * this.pageSize;
+    return start < 0 || start >= run.bytes.length ? null : this.#pageIn(run, id, bucket);
+  }
+
+  #readOn(window: PageWindow, id: number, bucket: string): Page {
+    const { first = 0, bytes, checked } = window.run ?? {};
+    const before = (bytes?.length ?? 0) / this.pageSize;
+    const skipped = id - first - before;
+    // Neighbouring leaves tend to have the same size.
+    const wanted = skipped >= 0 && skipped < skippedPagesMax ? 2 * before : (checked?.span ?? 1);
+    const pages = Math.min(wanted, Math.floor(aheadBytesMax / this.pageSize), this.highWater - id);
+    return this.#pageIn(this.#readRun(id, Math.max(1, pages), bucket, window), id, bucket);
+  }
+
+  #readRun(first: number, pages: number, bucket: string, window: PageWindow | undefined): PageRun {
+    const length = pages * this.pageSize;
+    const bytes = window?.take(length) ?? Buffer.allocUnsafeSlow(length);
+    this.#guard(bucket, () => this.#fill(bytes, first));
+    const run = { state: this.#state, first, bytes, checked: null };
+    if (window === undefined) this.#ahead = run;
+    else window.run = run;
+    return run;
+  }
+
+  #pageIn(run: PageRun, id: number, bucket: string): Page {
+    if (run.checked?.id !== id) {
+      const start = (id - run.first) * this.pageSize;
+      run.checked = this.#guard(bucket, () => this.#pageFrom(run.bytes, start, id));
+    }
+    return run.checked;
   }
 
   #guard<T>(bucket: string, read: () => T): T {
@@ -97,19 +140,21 @@ export class SyncPager implements PageSource {
     }
   }
 
-  /** Returns the page with which `read` begins. If it extends beyond that, the rest is read. */
-  #pageFrom(read: Uint8Array, id: number): Page {
-    const first = read.subarray(0, this.pageSize);
+  /** Returns the page that begins at `start` in `read`. If it extends beyond that, the rest is read. */
+  #pageFrom(read: Uint8Array, start: number, id: number): Page {
+    const first = part(read, start, this.pageSize);
     const length = checkedBytes(this, first, id);
-    if (length <= read.length) return soundPage(this, length === first.length ? first : read.subarray(0, length), id);
+    if (length === first.length) return soundPage(this, first, id);
+    const available = read.length - start;
+    if (length <= available) return soundPage(this, part(read, start, length), id);
     const bytes = Buffer.allocUnsafeSlow(length);
-    bytes.set(read);
-    this.#fill(bytes.subarray(read.length), id + read.length / this.pageSize);
+    bytes.set(part(read, start, available));
+    this.#fill(bytes.subarray(available), id + available / this.pageSize);
     return soundPage(this, bytes, id);
   }
 
-  #readPages(id: number, length: number): Uint8Array {
-    const bytes = Buffer.allocUnsafeSlow(length);
+  #readPage(id: number): Uint8Array {
+    const bytes = Buffer.allocUnsafeSlow(this.pageSize);
     this.#fill(bytes, id);
     return bytes;
   }
@@ -117,4 +162,8 @@ export class SyncPager implements PageSource {
   #fill(bytes: Uint8Array, page: number): void {
     assertRead(this, page, this.#file.readNow(bytes, page * this.pageSize), bytes.length);
   }
+}
+
+function part(bytes: Uint8Array, start: number, length: number): Uint8Array {
+  return length === bytes.length ? bytes : bytes.subarray(start, start + length);
 }

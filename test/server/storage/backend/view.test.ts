@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/algorithms/prng.ts';
 import type { Backend } from '../../../../src/server/storage/backend/backend.ts';
+import { PageWindow } from '../../../../src/server/storage/bolt/page-window.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
 import { sweep } from '../../../support/sweep.ts';
 import { contentOf, copyOf, openOn, put, text } from './backends.ts';
@@ -25,8 +26,8 @@ function sorted(model: Model): [string, string][] {
   return Object.entries(model).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function pairsFrom(backend: Backend, from: string, count: number): [string, string][] {
-  const cursor = backend.seek('key', Buffer.from(from));
+function pairsFrom(backend: Backend, from: string, count: number, window?: PageWindow): [string, string][] {
+  const cursor = backend.seek('key', Buffer.from(from), window);
   const pairs: [string, string][] = [];
   while (pairs.length < count && cursor.next()) pairs.push([text(cursor.key), text(cursor.value)]);
   return pairs;
@@ -53,6 +54,8 @@ async function compareThroughout(seed: number): Promise<void> {
   const model: Model = {};
   const states = new Map<number, [string, string][]>([[0, []]]);
   const asked: Promise<unknown>[] = [];
+  // These outlive commits and defragmentations, as those of long reads do.
+  const [ofCursors, ofKeys] = [new PageWindow(), new PageWindow()];
   for (let index = 1; index <= 50; index++) {
     for (let i = random.below(60); i > 0; i--) {
       const key = `k${String(random.below(400)).padStart(4, '0')}`;
@@ -76,7 +79,11 @@ async function compareThroughout(seed: number): Promise<void> {
       const state = states.get(backend.committedIndex) ?? [];
       const from = `k${String(random.below(420)).padStart(4, '0')}`;
       const count = 1 + random.below(30);
-      expect(pairsFrom(backend, from, count)).toEqual(state.filter(([key]) => key >= from).slice(0, count));
+      const pairs = state.filter(([key]) => key >= from).slice(0, count);
+      const values = pairs.map(([, value]) => value);
+      expect(pairs.map(([key]) => text(backend.get('key', Buffer.from(key), ofKeys)))).toEqual(values);
+      expect(pairsFrom(backend, from, count, ofCursors)).toEqual(pairs);
+      expect(pairsFrom(backend, from, count)).toEqual(pairs);
       const [key, value] = state[random.below(state.length + 1)] ?? ['nothing', '(none)'];
       expect(text(backend.get('key', Buffer.from(key)))).toBe(value);
     }
