@@ -12,6 +12,7 @@ import { crc32 } from 'node:zlib';
 import { hasOwnFile, isPacked, readOwnFile } from '../own-files.ts';
 import { cacheFolder, readPrivateFile, writePrivateFile } from './cache-folder.ts';
 import { nodeFlags } from './debugger.ts';
+import { withDefaultHeapFlags } from './heap-limit.ts';
 
 /** The function that Node puts around a CommonJS module. */
 type ModuleFunction = (exports: unknown, require: unknown, module: unknown, file: string, folder: string) => void;
@@ -48,7 +49,7 @@ export class CachedScript {
     const text = source.toString(isAscii(source) ? 'latin1' : 'utf8');
     // The wrapper adds no line, so that stack traces stay right.
     const wrapped = `(function (exports, require, module, __filename, __dirname) {${text}\n})`;
-    this.#script = new Script(wrapped, { filename: bundle, cachedData: cache?.code });
+    this.#script = withDefaultHeapFlags(() => new Script(wrapped, { filename: bundle, cachedData: cache?.code }));
     if (cache === null || this.#script.cachedDataRejected === true) this.#kept = 'nothing';
     else this.#kept = cache.isWarm ? 'warm' : 'cold';
   }
@@ -106,7 +107,8 @@ export class CachedScript {
   }
 
   #encode(): Buffer {
-    const file = Buffer.concat([this.#script.createCachedData(), Buffer.of(Number(this.#kept === 'warm'), 0, 0, 0, 0)]);
+    const code = withDefaultHeapFlags(() => this.#script.createCachedData());
+    const file = Buffer.concat([code, Buffer.of(Number(this.#kept === 'warm'), 0, 0, 0, 0)]);
     file.writeUInt32LE(crc32(file.subarray(0, -sumBytes), this.#key), file.length - sumBytes);
     return file;
   }

@@ -7,6 +7,7 @@ import { join, parse } from 'node:path';
 import { CachedScript } from './code-cache.ts';
 import { keepDebuggerClosed } from './debugger.ts';
 import { handOver } from './handover.ts';
+import { limitHeap } from './heap-limit.ts';
 import { LateBundles } from './late-bundles.ts';
 import { nodeMajorMin, passNodeOn, restoreNodeOptions } from './node.ts';
 import { ignoreSignals, inheritedIgnoredSignals } from './signals.ts';
@@ -42,6 +43,8 @@ handOver({
   warmedUp() {
     script.warmedUp();
     late.warmedUp();
+    // Not sooner, because Node compiles its own modules anew once V8's flags have changed.
+    if (program === 'etcd' || program === 'member-host') limitHeap();
   },
   loadCached: (name) => late.load(name),
 });

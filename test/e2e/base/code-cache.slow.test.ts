@@ -86,6 +86,18 @@ describe('the bundles that are loaded late', () => {
   });
 });
 
+it('a member host keeps its compiled code valid after it has changed the flags of the heap', async () => {
+  copyFileSync(join(dist, 'member-host.js'), join(folder, 'member-host.js'));
+  const launch = "globalThis[Symbol.for('clusterctl.launch')]";
+  writeFileSync(join(folder, 'member-host.bundle.js'), `${launch}.warmedUp(); ${launch}.loadCached('late');`);
+  writeFileSync(join(folder, 'late.js'), 'exports.late = true;');
+  const origins = async (program: string) => (await start(join(folder, `${program}.js`), [], {})).stderr;
+  expect([await origins('member-host'), await origins('member-host')]).toEqual(['sourcesource', 'cachecache']);
+  // Programs with the default flags share that code.
+  copyFileSync(join(folder, 'member-host.bundle.js'), join(folder, 'etcdctl.bundle.js'));
+  expect(await origins('etcdctl')).toBe('sourcecache');
+});
+
 it('runs a bundle that is not ASCII', async () => {
   writeFileSync(join(folder, 'etcdctl.bundle.js'), 'console.log(/✗/.source)');
   expect((await start(join(folder, 'etcdctl.js'), [], {})).stdout).toBe('✗');
