@@ -108,15 +108,17 @@ async function attachLive(
   complain(`process ${status.pid} keeps no log history: earlier output is not shown`);
   const known = status.processes.map((process) => process.name);
   const wanted = wantedLines(0, flags);
-  const followed = await followLines(address, names, (record) => {
-    const line = lineOf(record);
-    if (line === null || wanted([line]).length === 0) return;
+  const followed = await followLines(address, names, (records) => {
+    const lines = records.map(lineOf);
+    const shown = wanted(lines.filter((line) => line !== null));
+    if (shown.length === 0) return;
     if (wantsJson(flags)) {
-      process.stdout.write(`${record}\n`);
+      const kept = new Set<HistoryLine | null>(shown);
+      process.stdout.write(`${records.filter((_, at) => kept.has(lines[at] ?? null)).join('\n')}\n`);
       return;
     }
-    if (!known.includes(line.name)) known.push(line.name);
-    printLines([line], known, styleOf(known, flags));
+    for (const { name } of shown) if (!known.includes(name)) known.push(name);
+    printLines(shown, known, styleOf(known, flags));
   });
   if (!followed.ok)
     return failed(

@@ -72,19 +72,20 @@ export function followSupervisor(
 }
 
 /**
- * Calls `onMessage` with what these processes print from now on, one NDJSON record at a time. Without names it is what all of them print.
- * Resolves when the supervisor closes its end. The error says why it refuses.
+ * Calls `onMessage` with what these processes print from now on, as the NDJSON records that have arrived together. Without names it is what
+ * all of them print. Resolves when the supervisor closes its end. The error says why it refuses.
  */
 export function followLines(
   address: ControlAddress,
   names: readonly string[],
-  onMessage: (record: string) => void,
+  onMessage: (records: readonly string[]) => void,
 ): Promise<Result<void, string>> {
   return new Promise((resolve) => {
     let outcome: Result<void, string> | undefined;
+    const arrived: string[] = [];
     const { socket } = converse(address, { command: 'lines', names }, (line) => {
       if (outcome !== undefined) {
-        onMessage(line);
+        if (arrived.push(line) === 1) queueMicrotask(() => onMessage(arrived.splice(0)));
         return;
       }
       const reply = parseLine<ControlReply>(line);

@@ -92,7 +92,7 @@ describe('control over TCP', () => {
       ok: false,
     });
     const heard: string[] = [];
-    expect(await followLines(address, [], (line) => heard.push(line))).toEqual({ ok: true });
+    expect(await followLines(address, [], (records) => heard.push(...records))).toEqual({ ok: true });
     expect([heard, asked]).toEqual([
       ['{"line":"1"}', '{"line":"2"}'],
       ['status', 'lines'],
