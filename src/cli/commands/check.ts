@@ -105,7 +105,7 @@ function unsetIn({ planned, config, options, environment }: Omit<RunPlan, 'servi
     specs.flatMap(({ entry, command, env, all }) => {
       const base = { ...environment, ...ofRun, ...env };
       const templates = settingsEnv(all, base);
-      return unsetVariables(command, templates, { ...base, ...templates }).map((text) => `${entry}: ${text}`);
+      return unsetVariables(command, templates, Object.assign(base, templates)).map((text) => `${entry}: ${text}`);
     }),
   );
 }

@@ -64,8 +64,13 @@ export function settingsEnv({ env }: Settings, base: EnvironmentVariables): Temp
     const value = Object.hasOwn(base, name) ? base[name] : undefined;
     return value === undefined ? undefined : protect(value);
   });
-  const ports = Object.entries({ ...base, ...filledIn(own, {}) }).filter(([name]) => name.startsWith('PORT'));
-  return withValues(own, Object.fromEntries(ports));
+  return withValues(own, { ...portsIn(base), ...portsIn(filledIn(own, {})) });
+}
+
+/** This runs for each process, so it does not copy the other variables. */
+function portsIn(variables: EnvironmentVariables): EnvironmentVariables {
+  const names = Object.keys(variables).filter((name) => name.startsWith('PORT'));
+  return Object.fromEntries(names.map((name) => [name, variables[name]]));
 }
 
 /** Returns the environment that all processes share, and then the variables that each process adds. */
