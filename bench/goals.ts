@@ -46,10 +46,16 @@ const rows: readonly (readonly [string, string, string])[] = [
     [name, `1000 clients: ${title}, req/s`, ''] as const,
     [`${name} cpu`, '  CPU, µs', goal] as const,
   ]),
-  ['memoryOfThree', 'memory after these loads, largest of three, MB', '1.2 ×'],
+  ['memoryOfThree', 'memory after these loads, PSS of all three, MB', '1 ×'],
   ['memoryAlone', 'memory after the puts, one member, MB', '1.2 ×'],
-  ['memoryIdle', '  half a minute later, one round, MB', '1.2 ×'],
-  ['hash', `HashKV of ${5 * Number(values.scale)} GB, ms`, '2 ×'],
+  ['memoryIdle', '  half a minute later, MB', '1.2 ×'],
+  ['hash', `CPU on ${200 * Number(values.scale)} MB: HashKV, ms`, '2 ×'],
+  ['snapshot', '  snapshot, ms', '1 ×'],
+  ['keys', '  range of all keys without values, ms', '1 ×'],
+  ['peak', '  peak memory so far, MB', ''],
+  ['range', '  range of all keys with values, ms', '1 ×'],
+  ['rangePeak', '  peak memory so far, MB', ''],
+  ['scattered', '  the same range, keys written in random order, ms', '1 ×'],
   ['lock', 'CPU for 1000 lock waiters to queue, ms', '1 ×'],
   ['quiet', 'CPU for 20 watches from the start on a quiet key, ms', '1 ×'],
 ];
@@ -58,8 +64,8 @@ const measured: Figures[][] = [];
 for (const name of values.only?.split(',') ?? Object.keys(trials)) {
   const trial = trials[name];
   if (trial === undefined) throw new Error(`there is no trial ${name}; there are: ${Object.keys(trials).join(', ')}`);
-  // A count is the same in each round, and the wait for an idle member is long.
-  const rounds = name === 'calls' || name === 'idle' ? 1 : Number(values.rounds);
+  // A count is the same in each round.
+  const rounds = name === 'calls' ? 1 : Number(values.rounds);
   for (let round = 1; round <= rounds; round++) {
     console.error(`${name}: round ${round} of ${rounds}, load ${loadavg()[0]?.toFixed(1)}`);
     measured.push(await trial(subjects, Number(values.scale)));

@@ -9,12 +9,15 @@ import { openBackend } from '../../src/server/storage/backend/open.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { readMark } from '../../src/server/storage/schema/meta.ts';
 import { freePorts } from '../../test/support/machine/ports.ts';
+import { cpuMicros } from '../../test/support/machine/process-use.ts';
 import { realFolder, type Subject } from './member-load.ts';
 
 export interface Content {
   readonly revisions: number;
   readonly keys: number;
   readonly valueBytes: number;
+  /** Whether the keys are written in ascending order. By default, neighbouring keys are far apart in the file. */
+  readonly isSequential?: boolean;
 }
 
 export interface Running {
@@ -30,7 +33,8 @@ export const contents: Readonly<Record<'keys' | 'revisions' | 'large', Content>>
 };
 
 /** Makes a data directory with real etcd, and fills its database. */
-export async function prepare(directory: string, { revisions, keys, valueBytes }: Content): Promise<string> {
+export async function prepare(directory: string, content: Content): Promise<string> {
+  const { revisions, keys, valueBytes, isSequential = false } = content;
   const founder = await start({ name: 'etcd 3.6.5', binary: join(realFolder(), 'etcd') }, directory);
   // The schema's version appears once the cluster has agreed on its own version.
   await new Promise((done) => setTimeout(done, 6000));
@@ -45,7 +49,7 @@ export async function prepare(directory: string, { revisions, keys, valueBytes }
   for (let i = 0; i < revisions; i++) {
     const version = Math.floor(i / keys) + 1;
     const encoded = encodeKeyValue({
-      key: Buffer.from(`key/${String((i * 7919) % keys).padStart(8, '0')}`),
+      key: Buffer.from(`key/${String((isSequential ? i : i * 7919) % keys).padStart(8, '0')}`),
       createRevision: 2 + (i % keys),
       modRevision: 2 + i,
       version,
@@ -109,8 +113,19 @@ export async function stop({ process: child }: Running): Promise<void> {
 }
 
 export function ctl(running: Running, ...args: string[]): string {
-  const all = [`--endpoints=${running.endpoint}`, '--command-timeout=300s', '--dial-timeout=10s', ...args];
-  return execaSync(join(realFolder(), 'etcdctl'), all).stdout;
+  return execaSync(join(realFolder(), 'etcdctl'), [...ctlFlags(running), ...args]).stdout;
+}
+
+/** Runs etcdctl without its output, and returns the processor time that the member has used meanwhile, in milliseconds. */
+export function memberCpuMs(running: Running, ...args: string[]): number {
+  const { pid = 0 } = running.process;
+  const before = cpuMicros(pid);
+  execaSync(join(realFolder(), 'etcdctl'), [...ctlFlags(running), ...args], { stdout: 'ignore' });
+  return (cpuMicros(pid) - before) / 1000;
+}
+
+function ctlFlags({ endpoint }: Running): readonly string[] {
+  return [`--endpoints=${endpoint}`, '--command-timeout=300s', '--dial-timeout=10s'];
 }
 
 export function timed(action: () => unknown): number {

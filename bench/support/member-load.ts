@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { cpuMicros, residentMegabytes } from '../../test/support/machine/process-use.ts';
+import { cpuMicros, proportionalMegabytes, residentMegabytes } from '../../test/support/machine/process-use.ts';
 
 export interface Subject {
   readonly name: string;
@@ -180,6 +180,11 @@ export function clusterCpuMicros(cluster: Cluster): number {
 
 export function largestMegabytes(cluster: Cluster): number {
   return Math.round(Math.max(...cluster.processes.map((child) => residentMegabytes(child.pid ?? 0))));
+}
+
+/** Returns the proportional set size of all members together. */
+export function clusterMegabytes(cluster: Cluster): number {
+  return cluster.processes.reduce((sum, child) => sum + proportionalMegabytes(child.pid ?? 0), 0);
 }
 
 export async function measure(cluster: Cluster, work: Load): Promise<Sample> {

@@ -6,13 +6,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { Watch } from '../../src/etcd/client/watch.ts';
-import { childrenOf, cpuMicros } from '../../test/support/machine/process-use.ts';
+import { childrenOf, cpuMicros, peakMegabytes } from '../../test/support/machine/process-use.ts';
 import { callsOfPut, messagesAmong, put, totalOf } from '../../test/support/member/put-calls.ts';
-import { contents, ctl, prepare, start, stop, timed } from './filled-directory.ts';
+import { type Content, memberCpuMs, prepare, start, stop } from './filled-directory.ts';
 import { lonePuts } from './lone-puts.ts';
 import {
   type Cluster,
   clusterCpuMicros,
+  clusterMegabytes,
   type Load,
   largestMegabytes,
   measure,
@@ -126,20 +127,22 @@ const three = onCluster(3, async (cluster, _, scale) => {
     figures[name] = requestsPerSecond;
     figures[`${name} cpu`] = cpuMicros;
   }
-  return { ...figures, memoryOfThree: largestMegabytes(cluster) };
+  return { ...figures, memoryOfThree: clusterMegabytes(cluster) };
 });
 
-const one = onCluster(1, async (cluster, _, scale) => {
-  const { requestsPerSecond, cpuMicros } = await measure(cluster, heavyLoad('put', scale));
-  return { putAlone: requestsPerSecond, 'putAlone cpu': cpuMicros, memoryAlone: largestMegabytes(cluster) };
-});
-
-/** A member needs up to three polls of src/server/idle-memory.ts to return its garbage. */
-const idle = onCluster(1, async (cluster, _, scale) => {
-  await measure(cluster, heavyLoad('put', scale));
+/** All subjects wait together, because a member needs up to three polls of src/server/idle-memory.ts to return its garbage. */
+const one: Trial = async (subjects, scale) => {
+  await using clusters = new AsyncDisposableStack();
+  const loaded: (readonly [Cluster, Figures])[] = [];
+  for (const subject of subjects) {
+    const cluster = clusters.adopt(await startCluster(subject, 1), stopCluster);
+    const { requestsPerSecond, cpuMicros } = await measure(cluster, heavyLoad('put', scale));
+    const memoryAlone = largestMegabytes(cluster);
+    loaded.push([cluster, { putAlone: requestsPerSecond, 'putAlone cpu': cpuMicros, memoryAlone }]);
+  }
   await sleep(35_000);
-  return { memoryIdle: largestMegabytes(cluster) };
-});
+  return loaded.map(([cluster, figures]) => ({ ...figures, memoryIdle: largestMegabytes(cluster) }));
+};
 
 /** Waiters come 50 at a time. They have queued when each has a key, and all but the holder watch one. */
 const lock = onCluster(1, async (cluster, client) => {
@@ -177,19 +180,39 @@ const quiet = onCluster(1, async (cluster, client, scale) => {
   return { quiet: await cpuMsOf(cluster, watchAll) };
 });
 
-/** All subjects and rounds use the same directory, because filling it takes a minute. */
-let filled: Promise<string> | null = null;
+/** All subjects and rounds use the same directories, because filling them takes long. */
+const filled = new Map<string, Promise<string>>();
 
-const hash = inTurn(async (subject, scale) => {
-  if (filled === null) {
+function filledWith(content: Content): Promise<string> {
+  return filled.getOrInsertComputed(JSON.stringify(content), () => {
     const folder = mkdtempSync(join(tmpdir(), 'clusterctl-bench-'));
     process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
-    const records = Math.ceil(contents.large.keys * scale);
-    filled = prepare(join(folder, 'data'), { ...contents.large, revisions: records, keys: records });
-  }
-  const running = await start(subject, await filled);
+    return prepare(join(folder, 'data'), content);
+  });
+}
+
+/** Each read is the first of its kind after a start. 100,000 keys make a database of 200 MB. */
+const reads = inTurn(async (subject, scale) => {
+  const keys = Math.ceil(100_000 * scale);
+  const content = { keys, revisions: keys, valueBytes: 1300 };
+  const [sequential, scattered] = await Promise.all([
+    filledWith({ ...content, isSequential: true }),
+    filledWith(content),
+  ]);
+  const range = ['get', '', '--prefix'];
+  const figures: Record<string, number> = {};
+  let running = await start(subject, sequential);
   try {
-    return { hash: timed(() => ctl(running, 'endpoint', 'hashkv')) * 1000 };
+    figures['hash'] = memberCpuMs(running, 'endpoint', 'hashkv');
+    figures['snapshot'] = memberCpuMs(running, 'snapshot', 'save', `${sequential}.db`);
+    rmSync(`${sequential}.db`);
+    figures['keys'] = memberCpuMs(running, ...range, '--keys-only');
+    figures['peak'] = peakMegabytes(running.process.pid ?? 0);
+    figures['range'] = memberCpuMs(running, ...range);
+    figures['rangePeak'] = peakMegabytes(running.process.pid ?? 0);
+    await stop(running);
+    running = await start(subject, scattered);
+    return { ...figures, scattered: memberCpuMs(running, ...range) };
   } finally {
     await stop(running);
   }
@@ -202,8 +225,7 @@ export const trials: Readonly<Record<string, Trial>> = {
   objects,
   three,
   one,
-  idle,
   lock,
   quiet,
-  hash,
+  reads,
 };
