@@ -39,12 +39,12 @@ async function compare(title: string, measured: Measurement, floorTitle: string,
 
 /** Both patterns match the same lines: every thousandth, the first ones and the last. */
 const [word, group] = ['from', String.raw`(\d+\.){3}\d+`];
-/** With an argument, it repeats a first line until that file exists, and stays after its last. */
+/** With an argument, it repeats a first line until that file exists, prints slowly enough for `attach`, and stays after its last line. */
 const printer = `
   const [gate] = process.argv.slice(2);
   const pause = (ms) => new Promise((done) => setTimeout(done, ms));
   for (; gate && !process.getBuiltinModule('fs').existsSync(gate); await pause(50)) console.log('first from 10.0.0.1');
-  for (let block = 0; block < 200; block++, await pause(10))
+  for (let block = 0; block < 200; block++, await pause(gate ? 50 : 0))
     console.log('GET /orders took 12 ms and returned 200 with a body of 1234 bytes\\n'.repeat(999) + 'a call from 10.0.0.1');
   console.log('last from 10.0.0.1');
   if (gate) await pause(600_000);`;
