@@ -26,6 +26,7 @@ import type { DevelopmentCopies } from './routing/development-copies.ts';
 import { type EntryMove, entryAt } from './routing/moved-ports.ts';
 import { ledVariables, noRedirects, type Redirects, redirectsOf } from './routing/redirects.ts';
 import type { Routing } from './routing/routing.ts';
+import { deniedServers } from './routing/sandbox/denied-servers.ts';
 import { Sandbox, sandboxChoiceProblem } from './routing/sandbox/sandbox.ts';
 import { Survey } from './routing/survey.ts';
 import { type Tap, tapRouting } from './routing/tap-routing.ts';
@@ -66,6 +67,7 @@ interface Guarded {
 export class PrivateServers {
   readonly #report: Report;
   readonly #testSockets = new TestSockets();
+  readonly #sandbox = new Sandbox(this.#testSockets);
   readonly #reported = new Set<string>();
   #plan: RunPlan;
   /** Attached later, because the run is created after the variables of its processes. */
@@ -292,7 +294,7 @@ export class PrivateServers {
   /** Resolves when the private servers and their data are gone. */
   async close(): Promise<void> {
     this.#testSockets.close();
-    this.#guarded?.ofProcesses.close();
+    this.#sandbox.close();
     await Promise.all([this.#guarded?.survey.replacements.close(), this.#guarded?.survey.closed.close()]);
   }
 
@@ -308,7 +310,7 @@ export class PrivateServers {
     const publishServices = async () => this.#run?.publishServices();
     listeners.partsOfTest = (table) => namesByPid(processes(), table).keys();
     const guard = new CallGuard(listeners, this.#plan);
-    const replacements = new Replacements({
+    const replacements: Replacements = new Replacements({
       guard,
       listeners,
       testSockets,
@@ -317,6 +319,12 @@ export class PrivateServers {
       report: (notice) => this.#reportOnce(notice),
       plan: () => this.#plan,
       isEnding: () => this.#run?.isEnding() === true,
+      serverSandbox: async () => {
+        const replaced = replacements.all.map(({ server }) => server);
+        return this.#sandbox.wrapperDenying(
+          await deniedServers(guard, { role: 'process' }, replaced, listeners.oldPorts),
+        );
+      },
       judge: (server, role, port) => router.judgeConnection(server, role, port),
     });
     const survey = new Survey(this.#plan, guard, listeners, replacements);
@@ -328,7 +336,7 @@ export class PrivateServers {
       services: () => this.services(true),
       report: (item) => this.#reportOnce(item),
     });
-    const byVariables = new VariableRouting(survey, router, testSockets, new Sandbox(testSockets));
+    const byVariables = new VariableRouting(survey, router, testSockets, this.#sandbox);
     const ofProcesses = tap === null ? byVariables : tapRouting(tap, survey);
     return { survey, router, ofProcesses, ofCommands: tap?.commandLauncher === null ? byVariables : ofProcesses };
   }

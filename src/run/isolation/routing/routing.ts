@@ -22,5 +22,4 @@ export interface Routing {
   readOutput(name: string, output: Buffer): readonly Qualifier[];
   /** Returns what may explain a failure. `failure` is what is known of the failed commands. */
   failureHints(failure: string): readonly Qualifier[];
-  close(): void;
 }

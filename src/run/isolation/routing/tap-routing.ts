@@ -23,6 +23,5 @@ export function tapRouting({ commandLauncher, redirectsSockets }: Tap, survey: S
     guardFor: (role) => (role === 'command' ? { launcher: commandLauncher ?? undefined } : {}),
     readOutput: () => [],
     failureHints: () => [],
-    close() {},
   };
 }

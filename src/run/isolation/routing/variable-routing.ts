@@ -97,10 +97,6 @@ export class VariableRouting implements Routing {
     return this.#sandbox.failureHints(failure && [failure, ...fixed].join(' '));
   }
 
-  close(): void {
-    this.#sandbox.close();
-  }
-
   /** Resolves to the servers that need the sandbox, and cannot get it. */
   async #deny(): Promise<readonly RefusedServer[]> {
     const { guard, listeners, plan, elsewhere } = this.#survey;

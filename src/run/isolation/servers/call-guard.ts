@@ -30,7 +30,7 @@ import {
 import { isToolProgram, toolPorts, xdebugPort } from '../policy/tools.ts';
 import type { Development, ServerKind } from './kind.ts';
 import { kindOf, kinds } from './kinds.ts';
-import { type Listeners, programIn, type StoreProcess, storeProcesses } from './listeners.ts';
+import { hiddenStoresOfOwner, type Listeners, programIn, type StoreProcess, storeProcesses } from './listeners.ts';
 import { keyOf, namedProtocol, type OutsideServer, searchedEnvironments } from './named-servers.ts';
 import { containerAt, type PublishingContainer, publishedPorts } from './place.ts';
 import { type Identity, probeServer } from './probe.ts';
@@ -72,6 +72,7 @@ export class CallGuard {
   #toolPorts: ReadonlySet<number> = new Set();
   /** Every process may call the same socket, as that of the name service, and the search for its owner is slow. */
   readonly #holders = new Map<string, StoreProcess | undefined>();
+  readonly #hiddenHolders = new Map<string, readonly StoreProcess[]>();
   readonly #identities = new Map<string, Promise<Identity>>();
 
   constructor(listeners: Listeners, plan: RunPlan) {
@@ -163,16 +164,18 @@ export class CallGuard {
     return { address, sockets: [...new Set(all)], pid: isStoreProcess ? pid : null };
   }
 
-  /** A socket is known by the program of its owner, or by its name. */
+  /** A socket is known by the program of its owner, by its name, or by a probe if its owner may be a store that hides its sockets. */
   async #judgeSocket(path: string, caller: Caller): Promise<Judgement> {
     const named = this.#named.find(({ sockets }) => sockets.some((own) => realPath(own) === path));
     const holder = existsSync(path) ? this.#holderOf(path) : undefined;
-    const protocol = holder?.protocol ?? storeOfSocket(path) ?? (named && namedProtocol(named));
+    const hidden = holder === undefined ? this.#hiddenHoldersOf(path) : [];
+    const known = holder?.protocol ?? storeOfSocket(path) ?? (named && namedProtocol(named));
+    const protocol = known ?? (hidden.length === 0 ? undefined : await this.#probedStoreAt(path));
     const alone = named ?? { address: null, sockets: [path], service: null, mentions: [] };
     const isOfStore = isStore(protocol) || named !== undefined;
     const found = isOfStore ? await this.#listeners.ownershipOfSocket(path, holder?.pid) : 'outside';
     const isOutside = isOfStore && found !== 'own' && found !== 'absent';
-    const port = isOutside ? await this.#portBeside(path, protocol, holder) : null;
+    const port = isOutside ? await this.#portBeside(path, protocol, holder, hidden) : null;
     const atPort = port === null ? null : this.serverAt({ host: 'localhost', port });
     const server =
       atPort === null
@@ -261,23 +264,30 @@ export class CallGuard {
     path: string,
     protocol: Protocol | undefined,
     holder: StoreProcess | undefined,
+    hidden: readonly StoreProcess[],
   ): Promise<number | null> {
     const likely = kindOf(protocol)?.portOfSocket(path) ?? protocol?.port ?? 0;
     const table = await system.listeners();
     const ports = holder === undefined ? null : (table?.of(holder.pid) ?? []).map(({ port }) => port);
     if (ports !== null) return ports.includes(likely) ? likely : (ports[0] ?? null);
-    return (await system.listening([likely])).includes(likely) ? likely : null;
+    // A listener whose process is visible belongs to another server than a socket whose process is hidden.
+    const isOfOther = hidden.some((one) => one.protocol === protocol) && system.portHolder(likely)?.pid != null;
+    return !isOfOther && (await system.listening([likely])).includes(likely) ? likely : null;
   }
 
   #holderOf(path: string): StoreProcess | undefined {
-    const { ino, ctimeMs } = tryOr(() => statSync(path), { ino: 0, ctimeMs: 0 });
-    const key = `${ino} ${ctimeMs} ${path}`;
-    if (!this.#holders.has(key))
-      this.#holders.set(
-        key,
-        storeProcesses().find(({ pid }) => system.unixPaths([pid]).has(path)),
-      );
-    return this.#holders.get(key);
+    return this.#holders.getOrInsertComputed(socketKey(path), () =>
+      storeProcesses().find(({ pid }) => system.unixPaths([pid]).has(path)),
+    );
+  }
+
+  #hiddenHoldersOf(path: string): readonly StoreProcess[] {
+    return this.#hiddenHolders.getOrInsertComputed(socketKey(path), () => hiddenStoresOfOwner(path));
+  }
+
+  async #probedStoreAt(path: string): Promise<Protocol | undefined> {
+    const identity = await this.#identities.getOrInsertComputed(socketKey(path), () => probeServer({ path }));
+    return identity !== 'tool' && isStore(identity) ? identity : undefined;
   }
 
   #isShared(server: OutsideServer): boolean {
@@ -286,6 +296,12 @@ export class CallGuard {
     const ofMachine = address !== null && isOfThisMachine(address.host) ? `localhost:${address.port}` : '';
     return [keyOf(server), ofMachine, ...sockets.map(realPath)].some((key) => key !== '' && shared.has(key));
   }
+}
+
+/** Changes when another server takes the path. */
+function socketKey(path: string): string {
+  const { ino, ctimeMs } = tryOr(() => statSync(path), { ino: 0, ctimeMs: 0 });
+  return `${ino} ${ctimeMs} ${path}`;
 }
 
 /** A service may be any server, whereas variables are read only if they name a store or a mail server. */

@@ -1,5 +1,5 @@
 /** Observes who listens on this machine: when a test begins, and when it makes a call. */
-import { statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import type { EnvironmentTable } from '../../../base/system/api.ts';
 import { answers } from '../../../base/system/bind.ts';
 import { system } from '../../../base/system/system.ts';
@@ -162,6 +162,14 @@ export function storeProcesses(): readonly StoreProcess[] {
     const protocol = storeOfProgram(programIn(table.program(pid).command));
     return protocol !== undefined && networkOf(pid) === ownNetwork ? { pid, protocol } : [];
   });
+}
+
+/** Returns the stores that run as the owner of this file, and whose descriptors Linux hides from us. */
+export function hiddenStoresOfOwner(path: string): readonly StoreProcess[] {
+  const ownerOf = (file: string): number | null => tryOr(() => statSync(file).uid, null);
+  const owner = ownerOf(path);
+  const isHidden = (pid: number): boolean => tryOr(() => readdirSync(`/proc/${pid}/fd`), null) === null;
+  return owner === null ? [] : storeProcesses().filter(({ pid }) => ownerOf(`/proc/${pid}`) === owner && isHidden(pid));
 }
 
 /** Leaves out the arguments, as of `psql postgres`, unless they may name the main class or a subcommand. */

@@ -146,9 +146,19 @@ export function spawnInContainer(
 /**
  * Starts a script. `$1` is the host at which it may listen, so that it is reached at `port` of 127.0.0.1. A container gets neither the
  * entrypoint of its image, nor a volume, variable or network of development's container. `name` is for the container.
+ * `sandbox` starts the script of an installation, unless that runs as another user, who may not execute our helpers.
  */
-export function spawnScript(place: Place, script: string, port: number | null, name: string): Child {
-  if (place.type === 'installation') return spawnInstalled(place, ['/bin/sh', '-c', script, 'sh', '127.0.0.1']);
+export function spawnScript(
+  place: Place,
+  script: string,
+  port: number | null,
+  name: string,
+  sandbox?: readonly string[],
+): Child {
+  if (place.type === 'installation') {
+    const launcher = sandbox === undefined || (place.owner?.uid ?? 0) !== 0 ? [] : [...sandbox, '/bin/sh'];
+    return spawnInstalled(place, [...launcher, '/bin/sh', '-c', script, 'sh', '127.0.0.1']);
+  }
   const flags = [
     ...['--rm', '--interactive', '--pull=never', '--log-driver=none', '--no-healthcheck', '--shm-size=256m'],
     '--label=clusterctl.private-server',

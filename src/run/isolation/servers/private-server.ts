@@ -9,7 +9,9 @@ import { claimFreePort } from './free-port.ts';
 import type { Client, Development, FrontendServer, Login, Logins, RunningServer, ServerKind } from './kind.ts';
 import { startServer } from './server-process.ts';
 
-export interface ServerEvents {
+export interface ServerContext {
+  /** Resolves to the program that starts the server, which may itself be told to call development, as by dblink or `MIGRATE`. */
+  sandbox(): Promise<readonly string[] | undefined>;
   onProgress(text: string): void;
   /** Gets what the copy lacks, once it has started. */
   onUnread(unread: readonly string[]): void;
@@ -25,7 +27,7 @@ export class PrivateServer implements FrontendServer {
   running: RunningServer | null = null;
   readonly #kind: ServerKind;
   readonly #request: DumpRequest;
-  readonly #events: ServerEvents;
+  readonly #context: ServerContext;
   readonly #work = new SerialQueue();
   #frontend: Promise<(client: Client) => Promise<void>> | null = null;
   #waits = 0;
@@ -33,10 +35,10 @@ export class PrivateServer implements FrontendServer {
   /** Once it has been refused or closed, nothing more is copied or started. */
   #failure: string | null = null;
 
-  constructor(kind: ServerKind, development: Development, logins: Logins, events: ServerEvents) {
+  constructor(kind: ServerKind, development: Development, logins: Logins, context: ServerContext) {
     this.#kind = kind;
     this.#request = { scheme: kind.scheme, development, logins };
-    this.#events = events;
+    this.#context = context;
   }
 
   get development(): Development {
@@ -59,7 +61,7 @@ export class PrivateServer implements FrontendServer {
 
   /** Makes only the dump that `prepare` would need. */
   dump(): Promise<Result<unknown, string>> {
-    return dumpOf(this.#request, this.#events.onProgress);
+    return dumpOf(this.#request, this.#context.onProgress);
   }
 
   /** Never rejects. */
@@ -80,7 +82,7 @@ export class PrivateServer implements FrontendServer {
     work: (onProgress: (text: string) => void) => Promise<Result<T, string>>,
   ): Promise<Result<T, string>> {
     this.#waits++;
-    return this.#orRefuse(() => work(this.#events.onProgress)).finally(() => this.#waits--);
+    return this.#orRefuse(() => work(this.#context.onProgress)).finally(() => this.#waits--);
   }
 
   /** Refuses the test if it has needed a database that the copy lacks. Call this before a verdict. */
@@ -105,7 +107,7 @@ export class PrivateServer implements FrontendServer {
       const result = await work().catch((error: unknown) => err(messageOf(error)));
       if (!result.ok && this.#failure === null) {
         this.#failure = result.error;
-        this.#events.onRefused(result.error);
+        this.#context.onRefused(result.error);
       }
       return result;
     });
@@ -113,7 +115,7 @@ export class PrivateServer implements FrontendServer {
 
   async #follow(running: RunningServer): Promise<void> {
     void running.ended.then((clause) => {
-      if (this.#failure === null) this.#events.onDied(clause);
+      if (this.#failure === null) this.#context.onDied(clause);
       this.#failure ??= `its private server ${clause}`;
     });
     const look = running.dump.leftOut?.length ? (await this.#kind.load()).leftOutWatchOf?.(running) : undefined;
@@ -123,17 +125,17 @@ export class PrivateServer implements FrontendServer {
 
   async #start(): Promise<Result<RunningServer | null, string>> {
     if (this.running !== null) return ok(this.running);
-    const dump = await dumpOf(this.#request, this.#events.onProgress);
+    const dump = await dumpOf(this.#request, this.#context.onProgress);
     if (!dump.ok || dump.value === null) return dump.ok ? ok(null) : dump;
     const port = await claimFreePort();
-    const started = port.ok ? await startServer(dump.value.template, port.value) : port;
+    const started = port.ok ? await startServer(dump.value.template, port.value, await this.#context.sandbox()) : port;
     if (!started.ok) {
       if (port.ok) await releasePort(port.value);
       return err(`its private server does not start (${started.error})`);
     }
     this.running = { ...started.value, dump: dump.value };
     await this.#follow(this.running);
-    if (dump.value.unread.length > 0) this.#events.onUnread(dump.value.unread);
+    if (dump.value.unread.length > 0) this.#context.onUnread(dump.value.unread);
     return ok(this.running);
   }
 }

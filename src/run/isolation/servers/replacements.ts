@@ -50,6 +50,8 @@ export interface ReplacementContext {
   readonly relay: Relay | null;
   /** Resolves when the run knows the services that the replacements are. */
   publishServices(): Promise<void>;
+  /** Resolves to the program that keeps a private server from the outside servers, or to undefined if there is no sandbox. */
+  serverSandbox(): Promise<readonly string[] | undefined>;
   /** Judges a connection to the replacement at this port, which has no private server. */
   judge(server: OutsideServer, role: CallerRole, port: number): Promise<Judgement>;
 }
@@ -148,6 +150,7 @@ export class Replacements {
     if (!logins.ok) return logins;
     const name = describeServer(server);
     const created = new PrivateServer(kind, guard.developmentOf(server, kind), logins.value, {
+      sandbox: this.#context.serverSandbox,
       onProgress: (text) => report(`copying ${name}: ${text}`),
       onUnread: (unread) =>
         report(qualifier('unread-settings', `the private server for ${name} may differ from it: ${unread.join('; ')}`)),

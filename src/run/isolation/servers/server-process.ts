@@ -62,12 +62,17 @@ trap '{ finish; } >/dev/null || :; cd /; rm -rf "$folder"' EXIT
 if mkfifo new 2>/dev/null; then exec 4<>new; mv new alive; fi`;
 
 /** Starts a script that begins with `inPrivateFolder`, after removing what killed scripts have left. Returns it with its container's name. */
-export function spawnInFolder(place: Place, script: string, port: number | null): readonly [Child, string] {
+export function spawnInFolder(
+  place: Place,
+  script: string,
+  port: number | null,
+  sandbox?: readonly string[],
+): readonly [Child, string] {
   const parent = place.type === 'installation' ? socketParent(place.owner) : null;
   for (const name of parent === null ? [] : tryOr(() => readdirSync(parent), []))
     if (name.startsWith('clusterctl-server-')) tryOr(() => removeIfDead(join(parent ?? '', name)), undefined);
   const container = `clusterctl-server-${randomUUID()}`;
-  return [spawnScript(place, script, port, container), container];
+  return [spawnScript(place, script, port, container, sandbox), container];
 }
 
 /** A PostgreSQL that has outlived its script ends by itself once its data folder is gone. */
@@ -82,7 +87,11 @@ function removeIfDead(folder: string): void {
 }
 
 /** Resolves when the server accepts connections at this port of 127.0.0.1. Its log is dropped, since it may quote data. */
-export async function startServer(template: ServerTemplate, port: number): Promise<Result<ServerProcess, string>> {
+export async function startServer(
+  template: ServerTemplate,
+  port: number,
+  sandbox: readonly string[] | undefined,
+): Promise<Result<ServerProcess, string>> {
   const { place, input, unpack, command, readyText, stopSignal } = template;
   const script = `finish() { kill $watcher; kill -${stopSignal} $server; wait $server; } 2>/dev/null${inPrivateFolder}
 host=$1 port=${port}
@@ -92,7 +101,7 @@ exec 3<&0
 ${command} 2>&1 3<&- 4<&- & server=$!
 { read -r _ <&3; kill -${stopSignal} $server; } >/dev/null 2>&1 & watcher=$!
 wait $server`;
-  const [child, container] = spawnInFolder(place, script, port);
+  const [child, container] = spawnInFolder(place, script, port, sandbox);
   child.stdin.on('error', () => {}); // `ended` reports a script that is gone
   let log = '';
   /** Unlike the rest of a running server's log, these words quote no data. */

@@ -14,7 +14,7 @@ import { deniedCall, type RefusedServer, remedyOfMiss } from '../../servers/refu
 import type { TestSockets } from '../../servers/test-sockets.ts';
 import type { DeniedServer } from './denied-servers.ts';
 import { openLandlock } from './landlock.ts';
-import type { Mechanism } from './mechanism.ts';
+import type { Denied, Mechanism } from './mechanism.ts';
 import { openSeatbelt } from './seatbelt.ts';
 
 const variable = 'CLUSTERCTL_SANDBOX';
@@ -29,6 +29,7 @@ export function sandboxChoiceProblem(): string | null {
 export class Sandbox {
   readonly #testSockets: TestSockets;
   readonly #choice = process.env[variable];
+  #opening: Promise<Result<Mechanism, string>> | null = null;
   #mechanism: Result<Mechanism, string> | null = null;
   #denied: readonly DeniedServer[] = [];
   #hasSeenError = false;
@@ -43,8 +44,7 @@ export class Sandbox {
    */
   async deny(servers: readonly DeniedServer[], required: readonly OutsideServer[]): Promise<readonly RefusedServer[]> {
     if (this.#choice === 'off' || servers.length + required.length === 0) return [];
-    this.#mechanism ??= await (system.name === 'macOS' ? openSeatbelt(this.#testSockets) : openLandlock());
-    const mechanism = this.#mechanism;
+    const mechanism = await this.#open();
     this.#denied = servers.filter(
       ({ target }) => mechanism.ok && (mechanism.value.deniesSockets || !('path' in target)),
     );
@@ -64,11 +64,13 @@ export class Sandbox {
   wrapperFor(role: CallerRole): readonly string[] | undefined {
     const isExempt = role === 'command' && this.#choice === 'processes';
     if (isExempt || this.#denied.length === 0 || !this.#mechanism?.ok) return undefined;
-    const targets = this.#denied.map(({ target }) => target);
-    return this.#mechanism.value.wrapperFor({
-      ports: targets.flatMap((target) => ('path' in target ? [] : target.port)),
-      sockets: targets.flatMap((target) => ('path' in target ? target.path : [])),
-    });
+    return this.#mechanism.value.wrapperFor(targetsOf(this.#denied));
+  }
+
+  /** Resolves to such a program that denies these servers, whatever `deny` was given. Undefined if there is no sandbox. */
+  async wrapperDenying(servers: readonly DeniedServer[]): Promise<readonly string[] | undefined> {
+    const mechanism = this.#choice === 'off' || servers.length === 0 ? null : await this.#open();
+    return mechanism?.ok ? mechanism.value.wrapperFor(targetsOf(servers)) : undefined;
   }
 
   /** Whether the programs in this role can reach the server neither at its port nor at a socket. */
@@ -110,6 +112,12 @@ export class Sandbox {
     if (this.#mechanism?.ok) this.#mechanism.value.close();
   }
 
+  async #open(): Promise<Result<Mechanism, string>> {
+    this.#opening ??= system.name === 'macOS' ? openSeatbelt(this.#testSockets) : openLandlock();
+    this.#mechanism = await this.#opening;
+    return this.#mechanism;
+  }
+
   #protectionOf({ address, sockets }: OutsideServer, { deniesSockets }: Mechanism): Result<void, string> {
     if (sockets.length > 0) return deniesSockets ? ok(undefined) : err('Linux cannot deny a unix socket');
     return this.#deniesPort(address?.port) ? ok(undefined) : err('the test may use the same port of another machine');
@@ -132,4 +140,11 @@ export class Sandbox {
         : new RegExp(String.raw`(?:[a-z\d\]]:|port[ =]|-p ?)${target.port}\b`, 'i').test(line);
     return this.#denied.filter(({ target }) => lines.some((line) => isIn(line, target)));
   }
+}
+
+function targetsOf(servers: readonly DeniedServer[]): Denied {
+  return {
+    ports: servers.flatMap(({ target }) => ('path' in target ? [] : target.port)),
+    sockets: servers.flatMap(({ target }) => ('path' in target ? target.path : [])),
+  };
 }

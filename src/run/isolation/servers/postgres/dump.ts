@@ -74,7 +74,8 @@ export async function dump(
     return sent;
   });
   if (!input.ok) return input;
-  const command = 'postgres -D data -h $host -p $port -k "$folder"';
+  // Without the variables, the server's own calls that name no address, as by dblink, would go to development's socket.
+  const command = 'PGHOST="$folder" PGPORT=$port postgres -D data -h $host -p $port -k "$folder"';
   return ok({
     template: {
       place,
