@@ -53,7 +53,7 @@ export async function waitFor(
   if (until === 'recovered') context.recoveriesMs.push(context.clock.monotonicMs());
   const now = context.run.observer.observation();
   const clauses =
-    until === 'recovered' ? [...(hasAwaitedProbe ? ['the probes have stayed up'] : []), ...unrecovered(now)] : [];
+    until === 'recovered' ? [...(hasAwaitedProbe ? ['the probes are working now'] : []), ...unrecovered(now)] : [];
   return { outcome: 'passed', detail: [`after ${tookMs} ms${reached(until, now)}`, ...clauses].join('; ') };
 }
 

@@ -320,7 +320,7 @@ it('waits for the recovery after the heal, although the probe has missed its lim
 it('waits only briefly for a slow probe that has missed its limit, and says what it has waited for', async () => {
   const text = 'steps: [{ fault: kill a, for: 12s }, { wait: healed }, { wait: recovered }]';
   const { outcome, last } = await run(text, { ...stuck, responseMs: 2_000 });
-  expect([outcome, last?.detail]).toEqual(['failed', expect.stringContaining('the probes have stayed up')]);
+  expect([outcome, last?.detail]).toEqual(['failed', expect.stringContaining('the probes are working now')]);
   expect((last?.endMs ?? 0) - (last?.startMs ?? 0)).toBeLessThan(15_000);
 });
 
