@@ -137,7 +137,10 @@ function springBoot(folder: string): readonly Found[] {
   ] as const;
   const [file, program, task] = tools.find(([name, , , plugin]) => plugin.test(readIfThere(join(folder, name)))) ?? [];
   if (file === undefined) return [];
-  const command = `SERVER_PORT=$PORT ${existsSync(join(folder, `${program}w`)) ? `./${program}w` : program} ${task}`;
+  const wrapper = statSync(join(folder, `${program}w`), { throwIfNoEntry: false });
+  // A wrapper that was committed on Windows is not executable.
+  const launcher = wrapper === undefined ? program : `${wrapper.mode & 0o100 ? './' : 'sh '}${program}w`;
+  const command = `SERVER_PORT=$PORT ${launcher} ${task}`;
   const defaultPort = Number(springProperty(readIfThere(join(folder, springFile)), 'server.port', {})) || 8080;
   return [[file, { name: 'spring', command, settings: { ready: 'port' }, defaultPort }]];
 }

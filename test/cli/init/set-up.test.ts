@@ -293,7 +293,7 @@ describe('the program of a framework', () => {
       'src/main/resources/application.properties':
         'server.port=9090\nspring.datasource.url=jdbc:mysql://${MYSQL_HOST:localhost}:3307/shop\nspring.datasource.password=secret',
     });
-    expect(stack.processes.map(({ command }) => command)).toEqual(['SERVER_PORT=$PORT ./mvnw spring-boot:run']);
+    expect(stack.processes.map(({ command }) => command)).toEqual(['SERVER_PORT=$PORT sh mvnw spring-boot:run']);
     expect(stack.project).toMatchObject({ basePort: 9090, services: { db: 'localhost:3307' } });
     expect(commandsOf({ 'build.gradle.kts': 'id("org.springframework.boot") version "4"' })).toEqual([
       'spring: SERVER_PORT=$PORT gradle bootRun --no-daemon',

@@ -76,6 +76,7 @@ describe('other commands', () => {
   );
 
   it('prints each guide that the overview names, without the targets of its links', async () => {
+    symlinkSync(join(import.meta.dirname, '../../../docs'), join(place.installation.folder, 'docs'));
     const overview = clusterctl('--help');
     await overview.ended;
     const names = overview.stdout.toString().match(/(?<=guide: clusterctl help )[\w-]+/g) ?? [];
