@@ -7,7 +7,7 @@ import { chaosProject } from './project.ts';
 
 /**
  * Keeps one connection, and connects again for the first request after a reset. With HALF, every second request succeeds
- * without that connection. A request that meets the reset must fail: if it hung, the probe's timeout would outlast the fault.
+ * without that connection. With LIES, a refused write is reported as a success. A request that meets the reset must fail: if it hung, the probe's timeout would outlast the fault.
  */
 const web = `let socket = null;
 const connect = () => {
@@ -21,7 +21,7 @@ const write = (done) => {
     own.off('close', fail);
     const isRefused = String(data).startsWith('-READONLY');
     if (isRefused && process.env.MENDED) own.destroy();
-    done(isRefused ? 500 : 200);
+    done(isRefused && !process.env.LIES ? 500 : 200);
   }).write('*2\\r\\n$4\\r\\nincr\\r\\n$1\\r\\nn\\r\\n');
 };
 let requests = 0;
@@ -93,6 +93,16 @@ describe.skipIf(programOnPath('redis-server') === null)('stale-primary (needs re
     expect(found).toContain('{ action: order, recovers: true }');
     const mended = await projectOf(context, found.replace(/^(?:cluster|cwd): .*\n/gm, ''), { MENDED: '1' });
     expect(await mended.chaos('run s.yaml', 0)).toContain(' times in a row');
+  });
+
+  it('fails a search of an action that reports success for a write which the old primary has refused', {
+    timeout: 180_000,
+  }, async (context) => {
+    const scenario =
+      'actions: { order: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", atomic: true, settleWithin: 2s } }';
+    const { chaos } = await projectOf(context, scenario, { MENDED: '1', LIES: '1' });
+    const output = await chaos('explore s.yaml --only stale-primary --for 2m --max-findings 1 --jobs 1', 1);
+    expect(output).toMatch(/1\. .*reported but not done.*managed failover\n {2}cache {3}✗ /s);
   });
 
   it('a fair scenario without faults reports the protocol of the link, and its writes', async (context) => {

@@ -152,8 +152,9 @@ export class Actions {
     this.#recoveredMs.set(name, this.#context.clock.monotonicMs());
     const profile = this.#profiles.get(name);
     const handler = profile?.ok ? profile.value.sites[0]?.call.caller : undefined;
-    this.#record(violation && { ...violation, ...(handler !== undefined && { handler }) });
-    return violation ?? { outcome: 'passed', ...figures };
+    const unwritten = violation === null ? ((await this.#atomicChecks.get(name)?.unwrittenSuccess()) ?? null) : null;
+    this.#record(violation === null ? unwritten : { ...violation, ...(handler !== undefined && { handler }) });
+    return violation ?? unwritten ?? { outcome: 'passed', ...figures };
   }
 
   /** Learns the writes of the atomic actions while no fault disturbs them. */

@@ -264,6 +264,28 @@ export class AtomicCheck {
     return difference === null || difference.missing.length === 0 ? null : comparisonOf(difference, baseline);
   }
 
+  /**
+   * Resolves to the violation of an execution that has succeeded under a fault and has written nothing, although it normally writes before
+   * it responds. An example is an application that takes the error of a read-only server for a duplicate key.
+   */
+  async unwrittenSuccess(): Promise<CheckReport | null> {
+    const find = () =>
+      this.#differencesOf(this.#action.executions.slice(this.#firstExecutionAt))
+        .entries()
+        .find(
+          ([{ isFaulted }, { code, question, written, missing }]) =>
+            isFaulted &&
+            code === 'not-done' &&
+            question === null &&
+            written.length === 0 &&
+            missing.some(({ write }) => !write.isDeferred),
+        );
+    // The application may retry in the background.
+    await this.#poll(() => find() === undefined);
+    const found = this.scope.problem === null ? find() : undefined;
+    return found === undefined ? null : this.#violationOf(found[1], found[0]);
+  }
+
   /** Waits for the writes of an execution, for somewhat longer than they have taken without faults. */
   awaitWrites(execution: Execution): Promise<void> {
     return this.#poll(() => this.missingWrites(execution) === null, workerWaitMs + 2 * this.#profile.tailMs);
