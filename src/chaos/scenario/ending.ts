@@ -13,7 +13,7 @@ const holdMaxMs = 60_000;
 export const staleWindowMs = 3_000;
 /** Most clients try to connect again within the first of these times. */
 export const settleMinMs = 5_000;
-export const settleMaxMs = 30_000;
+const settleMaxMs = 30_000;
 
 export interface OpenFault {
   readonly line: number;

@@ -3,7 +3,7 @@ import { listed } from '../../../base/text/english.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
 import { isPartition } from '../../../supervisor/observe/links.ts';
 import { isEtcd, type Participant } from '../../../supervisor/participant.ts';
-import { settledAtMs, settleMaxMs } from '../../scenario/ending.ts';
+import { settledAtMs } from '../../scenario/ending.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { FaultRecord } from '../faults/timeline.ts';
 import { grpcBackOffMs } from '../probes/fairness.ts';
@@ -44,9 +44,7 @@ export async function untilResumed(
   wait: (ms: number, links: string) => Promise<void>,
 ): Promise<boolean> {
   const limitsMs = faults.timeline.records.flatMap(({ heal }) =>
-    heal !== null && heal.backOffEndMs > heal.atMs
-      ? Math.min(heal.backOffEndMs + timerSlackMs, heal.atMs + settleMaxMs)
-      : [],
+    heal !== null && heal.backOffEndMs > heal.atMs ? heal.backOffEndMs + timerSlackMs : [],
   );
   const endMs = limitsMs.reduce((lastMs, limitMs) => Math.max(lastMs, limitMs), 0);
   let hasWaited = false;

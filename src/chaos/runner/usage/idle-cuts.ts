@@ -31,7 +31,7 @@ export async function findIdleCuts(
     // The relay does not count the traffic between etcd members.
     const isCounted = ends.length > 0 && !links.some(({ from, to }) => members.includes(from) && members.includes(to));
     if (!isCounted || passedIn(after) > passedIn(before)) return [];
-    return `no TCP data passed between ${listed(ends.toSorted(), 'and')} before or after the cut, so it may prove nothing: probe a request that uses this link`;
+    return `no TCP data passed between ${listed(ends.toSorted(), 'and')} from the first step to the last, so the cut may prove nothing: probe a request that uses this link`;
   });
   return [...new Set(warnings)];
 }

@@ -6,10 +6,10 @@ import { liveMember, liveProcess } from '../../../support/faults/participants.ts
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 /** A cut of 24 s from etcd1 to `to` has been healed at 0. A socket retransmits until `resumesMs`. */
-function afterCut(to: string, resumesMs = 0, remote: object | null = null) {
+function afterCut(to: string, resumesMs = 0, remote: object | null = null, cutMs = 24_000) {
   const clock = new ManualClock();
-  const heal = { atMs: 0, backOffEndMs: 24_000 };
-  const record = { fault: { type: 'partition', links: [{ from: 'etcd1', to }] }, fromMs: -24_000, heal };
+  const heal = { atMs: 0, backOffEndMs: cutMs };
+  const record = { fault: { type: 'partition', links: [{ from: 'etcd1', to }] }, fromMs: -cutMs, heal };
   const retransmittingCalls = async () => (clock.monotonicMs() < resumesMs ? [{ caller: 'web', server: 'db' }] : []);
   const participants = [liveMember('etcd1'), liveMember('etcd2'), liveProcess('web')];
   const context: SettlingContext = {
@@ -35,4 +35,10 @@ it.each([
   const { clock, context } = afterCut('web', resumesMs);
   const hasWaited = await clock.run(untilResumed(context, (ms) => pause(ms, context.interrupted, clock)));
   expect([hasWaited, clock.monotonicMs()]).toEqual([waitedMs > 0, waitedMs]);
+});
+
+it('waits for the retransmission after a long cut, which may come as late as the cut has lasted', async () => {
+  const { clock, context } = afterCut('web', 52_000, null, 56_000);
+  await clock.run(untilResumed(context, (ms) => pause(ms, context.interrupted, clock)));
+  expect(clock.monotonicMs()).toBe(52_000);
 });
