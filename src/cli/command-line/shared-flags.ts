@@ -2,7 +2,7 @@
 
 import { uintFlag } from '../../base/go/flags.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { tryOr } from '../../base/try-or.ts';
+import { messageOf } from '../../base/thrown.ts';
 import { parseRecovery, recoveries } from '../../etcd/recovery.ts';
 import { parseReleaseName, releaseNames } from '../../etcd/releases.ts';
 import { type EnvFileLists, envRulesNames } from '../../supervisor/env-file/rules.ts';
@@ -317,5 +317,10 @@ function parseAge(text: string): Result<number, string> {
 }
 
 function parsePattern(text: string): Result<RegExp, string> {
-  return tryOr(() => ok(new RegExp(text, 'u')), err('expected a regular expression'));
+  try {
+    return ok(new RegExp(text, 'u'));
+  } catch (error) {
+    const reason = messageOf(error).split(': ').at(-1)?.toLowerCase();
+    return err(`expected a regular expression as with the flag u of JavaScript: ${reason}`);
+  }
 }

@@ -67,6 +67,10 @@ describe('the command line', () => {
     ['start --members 10', 'invalid value "10" for flag --members: expected a number from 1 to 9'],
     ['start --grace x', 'invalid value "x" for flag --grace: expected a duration such as 10s, 500ms or 1m'],
     ['start --color=red', 'invalid value "red" for flag --color: expected auto, always or never'],
+    [
+      String.raw`logs --grep a\-b`,
+      'invalid value "a\\\\-b" for flag --grep: expected a regular expression as with the flag u of JavaScript: invalid escape',
+    ],
     ['start -b x', 'invalid value "x" for flag -b: expected a port number or auto'],
     ['start -set-ports=perhaps', 'invalid value "perhaps" for flag -set-ports: expected true or false'],
     ['start --exit-code last', 'invalid value "last" for flag --exit-code: expected goreman, first or max'],
