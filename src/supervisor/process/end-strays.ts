@@ -1,4 +1,5 @@
 /** Ends the processes that a command has left behind. */
+import { system } from '../../base/system/system.ts';
 import { isAlive, trySignal } from './alive.ts';
 import { ProcessScan } from './scan.ts';
 
@@ -8,8 +9,8 @@ const pollMs = 20;
 const killTimeoutMs = 5_000;
 
 /**
- * Ends all processes that carry the tag, including those that they start meanwhile. They get SIGTERM first, and SIGKILL
- * after the grace period or once `hurry` is aborted. Resolves to whether there were any.
+ * Ends all processes that carry the tag, and their descendants, including those that start meanwhile. The tap's launcher is the ancestor of
+ * a daemon that has dropped the tag. They get SIGTERM first, and SIGKILL after the grace period or once `hurry` is aborted. Resolves to whether there were any.
  */
 export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal): Promise<boolean> {
   const scan = new ProcessScan();
@@ -18,7 +19,10 @@ export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal
   let killedMs = Number.POSITIVE_INFINITY;
   while (performance.now() < killedMs + killTimeoutMs) {
     const { strays } = await scan.leftovers({ groupId: 0, tag, outputs: [] });
-    const left = strays.filter(isAlive);
+    const table = strays.length === 0 ? null : system.processes();
+    const tree = new Set(strays);
+    for (const pid of tree) for (const child of table?.children(pid) ?? []) tree.add(child);
+    const left = [...tree].filter(isAlive);
     if (left.length === 0) break;
     const late = hurry.aborted || performance.now() >= endMs;
     for (const pid of left) {
