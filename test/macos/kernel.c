@@ -3,7 +3,7 @@
  * macOS only from Apple's manuals and sources. compile.sh compiles it, and defines LIBRARY and PLATFORM_SCRIPT as paths.
  *
  * It imitates macOS's file locks, loopback addresses, port binding, shorter socket paths, reaping of orphans, recursive file watchers
- * that miss their first 200 ms, and the connections that a profile of sandbox-exec denies.
+ * that miss their first 200 ms, and the connections that a profile of sandbox-exec denies, with their entries in the system log.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -141,6 +141,7 @@ static int start(__typeof__(&execve) exec, const char *file, char *const *words,
   char *own_words[word_count + 1], *own_variables[count + 3];
   memcpy(own_words, words, sizeof own_words);
   if (strcmp(file, "/usr/sbin/lsof") == 0) file = "/usr/bin/lsof";
+  if (strcmp(file, "/usr/bin/log") == 0) file = LIBRARY ".log-stream";
   /* Linux's ps has another letter for the environment. */
   if (strcmp(file, "/bin/ps") == 0 && word_count > 1 && strcmp(words[1], "-axEww") == 0) own_words[1] = "axeww";
   /* A program that is started with an empty environment is on macOS too. */
@@ -210,13 +211,29 @@ int bind(int socket, __CONST_SOCKADDR_ARG address, socklen_t size) {
   return REAL(bind)(socket, (struct sockaddr *)&own, size);
 }
 
+/* `message` is the rest of the rule, from the text of its modifier `with message` on. */
+static void log_denial(const char *target, const char *message) {
+  int log = openat(AT_FDCWD, LIBRARY ".log", O_WRONLY | O_APPEND | O_CLOEXEC);
+  if (log < 0) return;
+  dprintf(log, "{\"eventMessage\":\"Sandbox: %s(%d) deny(1) network-outbound %s\\n%.*s\"}\n", program_invocation_short_name, getpid(), target,
+          (int)strcspn(message, "\""), message);
+  close(log);
+}
+
 int connect(int socket, __CONST_SOCKADDR_ARG address, socklen_t size) {
-  char rule[PATH_MAX + 80] = "", path[PATH_MAX];
+  char rule[PATH_MAX + 80] = "", target[PATH_MAX];
   int family = address.__sockaddr__->sa_family;
   /* The port has the same place in both families. */
-  if (own_profile != NULL && (family == AF_INET || family == AF_INET6))
-    sprintf(rule, "(deny network-outbound (remote tcp \"*:%d\"))", ntohs(address.__sockaddr_in__->sin_port));
-  if (own_profile != NULL && family == AF_UNIX && realpath(address.__sockaddr_un__->sun_path, path) != NULL)
-    sprintf(rule, "(deny network-outbound (remote unix-socket (path-literal \"%s\")))", path);
-  return rule[0] != '\0' && strstr(own_profile, rule) != NULL ? fail(EPERM) : REAL(connect)(socket, address, size);
+  if (own_profile != NULL && (family == AF_INET || family == AF_INET6)) {
+    int port = ntohs(address.__sockaddr_in__->sin_port);
+    sprintf(rule, "(deny network-outbound (remote tcp \"*:%d\")", port);
+    sprintf(target, "remote:*:%d", port);
+  }
+  if (own_profile != NULL && family == AF_UNIX && realpath(address.__sockaddr_un__->sun_path, target) != NULL)
+    sprintf(rule, "(deny network-outbound (remote unix-socket (path-literal \"%s\"))", target);
+  const char *found = rule[0] == '\0' ? NULL : strstr(own_profile, rule), modifier[] = " (with message \"";
+  if (found == NULL) return REAL(connect)(socket, address, size);
+  found += strlen(rule);
+  log_denial(target, begins(found, modifier) ? found + strlen(modifier) : "");
+  return fail(EPERM);
 }

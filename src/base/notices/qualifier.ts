@@ -405,8 +405,9 @@ const table = {
   'closed-call': {
     level: 'hint',
     meaning:
-      'a program of the test has called [a server outside it](private-servers.md#the-rule), and has found a closed port, so a suite may have skipped tests',
-    remedy: 'start the server within the test, or give the consent that the message prints',
+      'a program of the test has called [a server outside it](private-servers.md#the-rule), and has found a closed port or been denied by [the sandbox](private-servers.md#without-the-tap), so a suite may have skipped tests',
+    remedy:
+      'start the server within the test, let the client take its address from variables, or give the consent that the message prints',
   },
   'closed-port': {
     level: 'hint',

@@ -9,7 +9,7 @@ import type { CallJudge } from '../../faults/proxy/tap/call-judge.ts';
 import { type Participant, unrelayedCaller } from '../../supervisor/participant.ts';
 import type { CommandGuard } from '../../supervisor/process/launcher.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import { movedAddress, movedCommand, movedVariables } from '../../supervisor/services/moved-addresses.ts';
+import { movedAddress, movedCommand, movedVariables, schemesOf } from '../../supervisor/services/moved-addresses.ts';
 import type { Service } from '../../supervisor/services/service.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
 import { namesByPid } from '../addresses/outside-calls.ts';
@@ -291,11 +291,23 @@ export class PrivateServers {
     await this.#guarded?.survey.replacements.look();
   }
 
+  /** Names the calls that the sandbox has denied. Call this when the steps have ended, or the command of `test`, which may be a suite that skips tests. */
+  async nameDeniedCalls(hasCommandPassed: boolean): Promise<void> {
+    const replacements = hasCommandPassed ? (this.#guarded?.survey.replacements.all ?? []) : [];
+    const unused = replacements.flatMap(({ server, kind, isUsed }) => (kind === undefined || isUsed ? [] : server));
+    for (const hint of await this.#sandbox.deniedCalls(unused)) this.#reportOnce(hint);
+  }
+
+  /** Resolves to the lower-case names of a service's tables that have no transactions. Empty unless it is a private MySQL. */
+  async tablesWithoutTransactions(service: string): Promise<readonly string[]> {
+    return (await this.#guarded?.survey.replacements.serverOf(service)?.tablesWithoutTransactions()) ?? [];
+  }
+
   /** Resolves when the private servers and their data are gone. */
   async close(): Promise<void> {
     this.#testSockets.close();
-    this.#sandbox.close();
-    await Promise.all([this.#guarded?.survey.replacements.close(), this.#guarded?.survey.closed.close()]);
+    const survey = this.#guarded?.survey;
+    await Promise.all([this.#sandbox.close(), survey?.replacements.close(), survey?.closed.close()]);
   }
 
   /** Null if the rule does not cover commands. */
@@ -371,9 +383,11 @@ export class PrivateServers {
   #variablesWithFiles(env: EnvironmentVariables, redirects: Redirects): Readonly<Record<string, string>> {
     if (this.#guarded === null) return {};
     const { environment } = this.#plan;
-    const ofFiles = searchedEnvironments(this.#plan).flatMap((own) =>
-      Object.entries(movedVariables({ ...environment, ...own }, redirects.moves, [], redirects.socketMoves)),
-    );
+    const ofFiles = searchedEnvironments(this.#plan).flatMap((own) => {
+      const all = { ...environment, ...own };
+      const moved = movedVariables(all, redirects.moves, [], redirects.socketMoves);
+      return Object.entries({ ...schemesOf(moved, all), ...moved });
+    });
     const lacking = ofFiles.filter(([name]) => env[name] === undefined).toReversed();
     return { ...Object.fromEntries(lacking), ...this.#variablesIn(env, redirects) };
   }

@@ -4,7 +4,7 @@ import { assignmentsIn, withAssignments } from '../../base/text/shown-url.ts';
 import { isOurs } from '../env-file/template.ts';
 import type { Address } from '../participant.ts';
 import { portMax } from '../plan.ts';
-import { isSameAddress, parseConnectionString } from './connection-string.ts';
+import { isOnlyScheme, isSameAddress, parseConnectionString } from './connection-string.ts';
 import { redirectedVariables, type ServiceVariables } from './service.ts';
 
 export interface Move {
@@ -63,6 +63,16 @@ export function movedVariables(
     if (hostVariable !== null) moved[hostVariable] = to.host;
   }
   return Object.assign(moved, ...services.map((service) => redirectedVariables(service, env, map)));
+}
+
+/** Returns the variables of `env` that complete a moved host and port to a URL, as REDIS_PREFIX=redis:// does for REDIS_PORT. */
+export function schemesOf(moved: EnvironmentVariables, env: EnvironmentVariables): Readonly<Record<string, string>> {
+  const prefixes = separateAddresses(moved).flatMap(({ portVariable }) => portVariable?.slice(0, -'PORT'.length) ?? []);
+  return Object.fromEntries(
+    Object.entries(env).flatMap(([name, value = '']) =>
+      isOnlyScheme(value) && prefixes.some((prefix) => name.startsWith(prefix)) ? [[name, value]] : [],
+    ),
+  );
 }
 
 /** Changes URLs, and assignments such as `DB_PORT=5432`. */

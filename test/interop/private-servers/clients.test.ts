@@ -95,6 +95,34 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
     });
   });
 
+  describe.runIf(style === 'homebrew')('a suite that skips its tests in silence', () => {
+    async function pass(command: string, env: Readonly<Record<string, string>>): Promise<string> {
+      const { cwd } = runs.open({ files: { Procfile: 'web: sleep 600', 'suite.sh': `${command} 2>/dev/null; true` } });
+      const output = await inLab(cwd, '../bin/clusterctl test -- sh suite.sh; echo exit $?', env);
+      expect(output).toMatch(/exit 0$/);
+      return output;
+    }
+    const fixedPort = 'psql -Xq -h localhost -p 5432 shop -c "select 1"';
+
+    it('has its denied call named on macOS, and no other server', async () => {
+      const output = await pass(fixedPort, withoutTap.macOS);
+      expect(output).toMatch(/psql has called .*5432.*may have been skipped.*PGPORT.*shareData: true/s);
+      expect(output).not.toContain('6379');
+    });
+
+    it('gets no hint on macOS if nothing was denied', async () => {
+      expect(await pass('true', withoutTap.macOS)).not.toContain('sandbox');
+    });
+
+    it.for([
+      ['Linux', withoutTap.Linux],
+      ['macOS, for a user who may not read the log', { ...withoutTap.macOS, MACOS_STANDARD_USER: '1' }],
+    ] as const)('has the stores named that it has not used, on %s', async ([, env]) => {
+      expect(await pass(fixedPort, env)).toMatch(/no client has used .*5432.*may have been skipped/s);
+      expect(await pass('psql -Xq shop -c "select 1" >/dev/null', env)).not.toContain('5432');
+    });
+  });
+
   it('a bypass is noticed', async () => {
     const names = ['pdo-default', 'ioredis-default'];
     expect(namesWith(await outcomes({ CLUSTERCTL_SHARE_DATA: '1' }, names), 'development')).toEqual(names);

@@ -1,5 +1,6 @@
 /** Sends the same requests to a MariaDB or MySQL with unusual features and to its private server, and compares the responses. */
 import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Session } from '../../../src/run/isolation/servers/mysql/session.ts';
@@ -95,6 +96,38 @@ function differentialTests(flavour: Flavour): void {
     `DATABASE_URL=mysql://${login}@127.0.0.1:${development.port}/${database}`;
   const client = (user: string, password: string) =>
     `MYSQL_PWD=${password} ${clientOf(flavour)} --no-defaults --default-character-set=utf8mb4 --skip-line-numbers -fNB -h127.0.0.1 -P${development.port} -u${user}`;
+
+  it.runIf(flavour === 'mariadb').for([
+    ['MyISAM', /half done.*exit 1$/s],
+    ['InnoDB', /exit 0$/],
+  ] as const)(
+    'an action whose transaction loses its connection is judged by what %s keeps',
+    async ([engine, verdict]) => {
+      const mysql2 = JSON.stringify(createRequire(import.meta.url).resolve('mysql2/promise'));
+      const files = {
+        '.env': dotenv('app:pw'),
+        Procfile: 'web: node web.cjs',
+        'clusterctl.yaml': 'services: { db: { env: DATABASE_URL } }\nprocesses: { web: { ready: { log: listening } } }',
+        'web.cjs': `const pool = require(${mysql2}).createPool(process.env.DATABASE_URL);
+        const order = async (id) => {
+          const session = await pool.getConnection();
+          try {
+            for (const sql of ['begin', 'insert into Carts values (?)', 'insert into shop.items values (?)', 'commit']) await session.query(sql, [id]);
+          } finally { session.release(); }
+        };
+        Promise.all(['Carts', 'items'].map((name) => pool.query('create table ' + name + ' (id int) engine=${engine}'))).then(() =>
+          require('http').createServer((request, response) => order(request.url.slice(1)).catch(() => (response.statusCode = 500)).then(() => response.end()))
+            .listen(process.env.PORT, () => console.log('listening')));`,
+        's.yaml': `cluster: { procfile: Procfile }
+settle: 0s
+actions: { order: { exec: "curl -fs -d '' localhost:$CLUSTERCTL_PORT_WEB/$CLUSTERCTL_ACTION_ID", atomic: true, settleWithin: 2s } }
+steps:
+  - fault: call --link 'web>db' --match items --lose-request
+  - action: order`,
+      };
+      expect(await inProject(files, 'clusterctl chaos run s.yaml')).toMatch(verdict);
+    },
+  );
 
   it('responds like development, which keeps its rows, whatever an option file says', async () => {
     const files = {

@@ -118,6 +118,20 @@ echo last; both store ${ports['store']}; wait`,
     });
   });
 
+  it('ends a daemon of the command that has left its session and its variables', async () => {
+    const daemon = `setsid -f env -i sh -c 'echo $$ > pid; exec sleep 600' > /dev/null 2>&1; until [ -s pid ]; do sleep 0.01; done`;
+    const line = 'clusterctl test -- sh daemon.sh; ps -o stat= -p $(cat pid) | grep -v Z && kill $(cat pid)';
+    expect(await inProject({ 'daemon.sh': daemon }, line, { CLUSTERCTL_TAP: 'on' })).toBe('\nexit 1');
+  });
+
+  it('keeps a private server from development if root runs the test, and the server has another user', async () => {
+    const before = await development.checksum();
+    const migrate = `migrate 127.0.0.1 ${development.redisPort} moved 0 1000 auth 'p@ss word'`;
+    const command = `redis-cli -u $REDIS_URL set moved 1; redis-cli -u $REDIS_URL ${migrate}`;
+    expect(await test({ '.env': development.dotenv }, command)).toContain('IOERR');
+    expect(await development.checksum()).toBe(before);
+  });
+
   it('gives commands and processes their own registry of Gradle daemons', async () => {
     const files = {
       Procfile: 'task: echo $GRADLE_OPTS > seen\nweb: exec sleep 600',

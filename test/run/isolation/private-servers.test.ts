@@ -106,6 +106,13 @@ async function provide(project: Project) {
   };
 }
 
+it('gives the command of test the scheme that belongs to a moved host and port, and no other variable of the files', async () => {
+  const dotenv = 'REDIS_PREFIX=redis://\nREDIS_HOST=localhost\nREDIS_PORT=@DOWN\nREDIS_PASSWORD=a\nAPI_PREFIX=https://';
+  const variables = (await provide({ dotenv, hasTap: false })).servers.variablesFor({}, 'test');
+  expect(variables).toMatchObject({ REDIS_PREFIX: 'redis://', REDIS_HOST: '127.0.0.1' });
+  expect(Object.keys(variables).filter((name) => /PASSWORD|API/.test(name))).toEqual([]);
+});
+
 describe('a test is refused before its start', () => {
   it.for<[string, Project, RegExp]>([
     [

@@ -6,6 +6,7 @@ import type { Relay } from '../../../faults/links/relay.ts';
 import { requiresTls } from '../../../faults/protocols/postgres/optional-tls.ts';
 import type { Run } from '../../../run/run.ts';
 import { observedCaller } from '../../../supervisor/participant.ts';
+import { withImmediateWrites } from '../../atomic/engines.ts';
 import { WriteJournal } from '../../atomic/journal.ts';
 import { databasesAmong, withDatabases } from '../../atomic/unread-databases.ts';
 import { betweenGroups, type Trace } from '../../call-sites.ts';
@@ -14,6 +15,7 @@ type TracedCalls = Pick<Relay['calls'], 'startTrace' | 'trace' | 'hideCredential
 
 export interface TracedRun extends Pick<Run, 'participants'> {
   readonly services?: Pick<Run['services'], 'declared'>;
+  readonly isolation?: { readonly servers: Pick<Run['isolation']['servers'], 'tablesWithoutTransactions'> };
   readonly supervisor: Pick<Run['supervisor'], 'processes'>;
   readonly relay: (Pick<Relay, 'bypasses' | 'dropsPackets' | 'freshCalls'> & { readonly calls: TracedCalls }) | null;
 }
@@ -29,6 +31,9 @@ export class CallTracer {
   readonly #clock: Clock;
   /** The kind of database that each service is, as far as its URL says. */
   #databases: ReadonlyMap<string, string> = new Map();
+  readonly #tablesWithoutTransactions = new Map<string, ReadonlySet<string>>();
+  /** The tables whose engine has been asked for, each as `SERVER TABLE`. */
+  readonly #knownTables = new Set<string>();
   /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
   #lastId = randomInt(100_000_000, 900_000_000);
 
@@ -67,7 +72,9 @@ export class CallTracer {
 
   /** Resolves to the calls on all links since `start`, and updates the journal. */
   async read(): Promise<Trace> {
-    return this.#record(await this.#calls.trace());
+    const trace = await this.#calls.trace();
+    // Another trace may have started meanwhile.
+    return this.#record((await this.#learnEngines(trace)) ? await this.#calls.trace() : trace);
   }
 
   /** The calls of an observed command. */
@@ -102,9 +109,27 @@ export class CallTracer {
     return result;
   }
 
+  /** Asks each server on which a transaction has written a new table, which the test may have created. Resolves to whether there was one. */
+  async #learnEngines(trace: Trace): Promise<boolean> {
+    const tables = trace.flatMap(({ server, transaction, executed = [] }) =>
+      executed.flatMap(({ store, target }) =>
+        store === 'sql' && transaction !== undefined ? { server, key: `${server} ${target}` } : [],
+      ),
+    );
+    const servers = new Set(tables.flatMap(({ server, key }) => (this.#knownTables.has(key) ? [] : server)));
+    for (const server of servers)
+      this.#tablesWithoutTransactions.set(
+        server,
+        new Set(await this.#run.isolation?.servers.tablesWithoutTransactions(server)),
+      );
+    for (const { key } of tables) this.#knownTables.add(key);
+    return servers.size > 0;
+  }
+
   #record(all: Trace): Trace {
-    const trace = withDatabases(betweenGroups(all, this.#run.participants), this.#databases);
-    this.ungrouped = all;
+    const corrected = withImmediateWrites(all, this.#tablesWithoutTransactions);
+    const trace = withDatabases(betweenGroups(corrected, this.#run.participants), this.#databases);
+    this.ungrouped = corrected;
     if (this.recordsWrites) this.journal.update(trace, all.length, this.requests);
     return trace;
   }

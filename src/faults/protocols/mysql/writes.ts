@@ -1,4 +1,5 @@
 /** Reads writes from the protocol of MySQL and MariaDB: queries, batches and prepared statements. Pure. */
+import type { Unchecked } from '../../model/write.ts';
 import { remember } from '../remember.ts';
 import { Cursor } from '../sql/cursor.ts';
 import { type Statement, StatementParser, type StatementPlan, unknownStatement } from '../sql/statement.ts';
@@ -13,6 +14,12 @@ import { withInsertion, writtenRows } from './rows.ts';
 const syntaxError = 1064;
 /** A changed snapshot, a full lock table and a deadlock. Other errors undo only their statement. */
 const rollbackErrors = [1020, 1206, 1213];
+
+export const incompleteRollback: Unchecked = {
+  reason: 'outcome',
+  what: 'a rollback in a table without transactions',
+  remedy: 'use InnoDB',
+};
 
 interface Prepared extends ParameterState {
   readonly plan: StatementPlan;
@@ -159,10 +166,7 @@ export class MysqlReader implements WriteReader {
     const statement: Statement = statements.shift() ?? unknownStatement;
     if (statement === unknownStatement && result.rows > 0) call.add({ unchecked: [unknownStatement.unchecked] });
     if (statement.type === 'begin' || statement.type === 'ddl') this.#transaction.commit(call);
-    if (statement.type.startsWith('rollback') && result.warnings > 0)
-      call.add({
-        unchecked: [{ reason: 'outcome', what: 'a rollback in a table without transactions', remedy: 'use InnoDB' }],
-      });
+    if (statement.type.startsWith('rollback') && result.warnings > 0) call.add({ unchecked: [incompleteRollback] });
     const countsFoundRows = (this.#capabilities & capability.foundRows) !== 0;
     const answered = withInsertion(statement, result, countsFoundRows, this.#context);
     this.#transaction.apply(answered, writtenRows(statement, result), call);

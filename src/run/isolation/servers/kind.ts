@@ -66,6 +66,8 @@ export interface ServerImplementation {
   frontendOf(server: FrontendServer): (client: Client) => Promise<void>;
   /** Returns a function that looks whether the test has needed one of `Dump.leftOut` since its last call. The error refuses the test. */
   leftOutWatchOf?(running: RunningServer): () => Promise<Result<void, string>>;
+  /** Resolves to the lower-case names of the tables whose writes no rollback undoes: with their database, and without if that is unambiguous. */
+  tablesWithoutTransactions?(running: RunningServer, logins: Logins): Promise<readonly string[]>;
 }
 
 /** An empty text means that the files do not say. */

@@ -1,6 +1,6 @@
 /** Runs programs where a server of development has its own: on this machine, or in a container. The same scripts run in both. */
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
-import { readlinkSync, statSync } from 'node:fs';
+import { closeSync, openSync, readlinkSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, isAbsolute } from 'node:path';
 import type { Writable } from 'node:stream';
@@ -115,11 +115,15 @@ export function socketParent(owner: Installation['owner']): string {
   return owner === null && Buffer.byteLength(tmpdir()) <= temporaryFolderBytesMax ? tmpdir() : '/tmp';
 }
 
-/** Starts a program of an installation. It gets no variable of this process, since PGPORT and the like are meant for development. */
+/**
+ * Starts a program of an installation. It gets no variable of this process, since PGPORT and the like are meant for development.
+ * `descriptors` are numbered from 3 in it.
+ */
 export function spawnInstalled(
   { programs, owner }: Installation,
   [program = '', ...args]: readonly string[],
   variables: Readonly<Record<string, string>> = {},
+  descriptors: readonly number[] = [],
 ): Child {
   const { PATH = '', LD_LIBRARY_PATH } = process.env;
   const env = {
@@ -130,7 +134,8 @@ export function spawnInstalled(
     ...variables,
   };
   // In a session of its own, a script survives a kill of our process group, and cleans up.
-  return spawn(program, args, { env, cwd: '/', detached: true, ...owner });
+  const stdio = ['pipe', 'pipe', 'pipe', ...descriptors] as const;
+  return spawn(program, args, { env, cwd: '/', detached: true, stdio: [...stdio], ...owner }) as Child;
 }
 
 /** Starts a program in a running container. The values of the variables do not appear in the list of processes. */
@@ -146,7 +151,7 @@ export function spawnInContainer(
 /**
  * Starts a script. `$1` is the host at which it may listen, so that it is reached at `port` of 127.0.0.1. A container gets neither the
  * entrypoint of its image, nor a volume, variable or network of development's container. `name` is for the container.
- * `sandbox` starts the script of an installation, unless that runs as another user, who may not execute our helpers.
+ * `sandbox` starts the script of an installation.
  */
 export function spawnScript(
   place: Place,
@@ -156,8 +161,18 @@ export function spawnScript(
   sandbox?: readonly string[],
 ): Child {
   if (place.type === 'installation') {
-    const launcher = sandbox === undefined || (place.owner?.uid ?? 0) !== 0 ? [] : [...sandbox, '/bin/sh'];
-    return spawnInstalled(place, [...launcher, '/bin/sh', '-c', script, 'sh', '127.0.0.1']);
+    const shell = ['/bin/sh', '-c', script, 'sh', '127.0.0.1'];
+    if (sandbox === undefined) return spawnInstalled(place, shell);
+    if (place.owner === null || system.name === 'macOS')
+      return spawnInstalled(place, [...sandbox, '/bin/sh', ...shell]);
+    // Another user cannot open the helper by its path.
+    const [helper = '', ...args] = sandbox;
+    const descriptor = openSync(helper, 'r');
+    try {
+      return spawnInstalled(place, ['/proc/self/fd/3', ...args, '/bin/sh', ...shell], {}, [descriptor]);
+    } finally {
+      closeSync(descriptor);
+    }
   }
   const flags = [
     ...['--rm', '--interactive', '--pull=never', '--log-driver=none', '--no-healthcheck', '--shm-size=256m'],

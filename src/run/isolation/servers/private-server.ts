@@ -90,6 +90,12 @@ export class PrivateServer implements FrontendServer {
     if (this.#watch !== null) await this.#orRefuse(this.#watch.look);
   }
 
+  /** Empty until it runs. */
+  async tablesWithoutTransactions(): Promise<readonly string[]> {
+    const { running } = this;
+    return (running && (await (await this.#kind.load()).tablesWithoutTransactions?.(running, this.logins))) ?? [];
+  }
+
   /** Resolves when the server and its data are gone. */
   async close(): Promise<void> {
     this.#failure ??= 'the test has ended';

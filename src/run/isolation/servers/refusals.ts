@@ -70,6 +70,21 @@ export function deniedCall(caller: string, server: OutsideServer, remedy: string
   return qualifier('reaches-development', withConsent([text], [server]));
 }
 
+/** For a denied call to a server that has a private one, after which the test goes on. */
+export function deniedPrivateCall(caller: string, server: OutsideServer, remedy: string): Qualifier {
+  const text = `${caller} has called ${describeServer(server)}, and the sandbox has denied it, so tests may have been skipped. To reach the private server, ${remedy}`;
+  return qualifier('closed-call', withConsent([text], [server]));
+}
+
+/** For servers whose private ones have stayed unused, in a sandbox that does not report what it denies. */
+export function unseenCalls(servers: readonly OutsideServer[]): Qualifier {
+  const lines = [
+    `no client has used a private server in place of ${listed(servers.map(describeServer), 'or')}`,
+    'If one has called that address instead, the sandbox has denied it unseen, and tests may have been skipped. Let it take host and port from variables of .env.',
+  ];
+  return qualifier('closed-call', lines.map(plainText).join('\n  '));
+}
+
 /** Returns the change that leads a client to the private server, without the tap. */
 export function remedyOfMiss(server: OutsideServer, kind: ServerKind | undefined): string {
   if (kind === undefined) return `${notCopied}, and only if the client takes its address from a variable`;

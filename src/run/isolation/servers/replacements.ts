@@ -170,6 +170,10 @@ export class Replacements {
     return ok(created);
   }
 
+  serverOf(service: string): PrivateServer | undefined {
+    return this.#servers.entries().find(([replacement]) => this.serviceOf(replacement) === service)?.[1];
+  }
+
   async look(): Promise<void> {
     await Promise.all(this.#servers.values().map((server) => server.look()));
   }

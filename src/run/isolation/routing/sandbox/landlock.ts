@@ -14,6 +14,8 @@ export async function openLandlock(): Promise<Result<Mechanism, string>> {
     error: 'Permission denied',
     code: 'EACCES',
     wrapperFor: ({ ports }) => [path, ports.join()],
+    // Only root may read the audit log.
+    denials: async () => null,
     close,
   });
 }

@@ -7,6 +7,12 @@ export interface Denied {
   readonly sockets: readonly string[];
 }
 
+export interface Denial {
+  /** The name of the caller's executable. */
+  readonly program: string;
+  readonly target: { readonly port: number } | { readonly path: string };
+}
+
 export interface Mechanism {
   readonly deniesSockets: boolean;
   /** What `strerror` says about a denied connection. */
@@ -15,5 +21,7 @@ export interface Mechanism {
   readonly code: string;
   /** Returns a program with its first arguments. It takes `FILE ARGV0 ARGUMENT…`, and executes that in its own place. */
   wrapperFor(denied: Denied): readonly string[];
+  /** Resolves to the first denied call to each server so far. Null if the kernel does not report them to this user. */
+  denials(): Promise<readonly Denial[] | null>;
   close(): void;
 }

@@ -10,11 +10,18 @@ import { listed } from '../../../../base/text/english.ts';
 import type { Target } from '../../../../supervisor/ports/quiet-check.ts';
 import type { CallerRole } from '../../policy/policy.ts';
 import { describeServer, type OutsideServer } from '../../servers/named-servers.ts';
-import { deniedCall, type RefusedServer, remedyOfMiss } from '../../servers/refusals.ts';
+import {
+  closedCall,
+  deniedCall,
+  deniedPrivateCall,
+  type RefusedServer,
+  remedyOfMiss,
+  unseenCalls,
+} from '../../servers/refusals.ts';
 import type { TestSockets } from '../../servers/test-sockets.ts';
 import type { DeniedServer } from './denied-servers.ts';
 import { openLandlock } from './landlock.ts';
-import type { Denied, Mechanism } from './mechanism.ts';
+import type { Denial, Denied, Mechanism } from './mechanism.ts';
 import { openSeatbelt } from './seatbelt.ts';
 
 const variable = 'CLUSTERCTL_SANDBOX';
@@ -87,6 +94,28 @@ export class Sandbox {
   }
 
   /**
+   * Resolves to a hint for each server to which the kernel has reported a denied call. If it reports none, one hint names the denied servers
+   * among `unused`, whose private servers no client has reached.
+   */
+  async deniedCalls(unused: readonly OutsideServer[]): Promise<readonly Qualifier[]> {
+    if (this.#denied.length === 0 || !this.#mechanism?.ok) return [];
+    const denials = await this.#mechanism.value.denials();
+    if (denials === null) {
+      const denied = unused.filter(({ address }) => this.#deniesPort(address?.port));
+      return denied.length === 0 ? [] : [unseenCalls(denied)];
+    }
+    const keyOf = (target: Denial['target']): string | number => ('path' in target ? target.path : target.port);
+    return denials.flatMap(({ program, target }) => {
+      const denied = this.#denied.find((one) => keyOf(one.target) === keyOf(target));
+      if (denied === undefined) return [];
+      const { server, kind } = denied;
+      return kind === undefined
+        ? closedCall(program, server)
+        : deniedPrivateCall(program, server, remedyOfMiss(server, kind));
+    });
+  }
+
+  /**
    * Returns a hint if there is a sign that the sandbox has caused a failure: its error, or a denied address in a failed command.
    * `failure` is what is known of the failed commands. The output of the command of `test` goes to the terminal unread.
    */
@@ -108,8 +137,9 @@ export class Sandbox {
     return [qualifier('sandbox', lines.join('\n  '))];
   }
 
-  close(): void {
-    if (this.#mechanism?.ok) this.#mechanism.value.close();
+  async close(): Promise<void> {
+    const mechanism = await this.#opening?.catch(() => null);
+    if (mechanism?.ok) mechanism.value.close();
   }
 
   async #open(): Promise<Result<Mechanism, string>> {

@@ -3,21 +3,15 @@ import type { Socket } from 'node:net';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { runShell } from '../../../../base/shell/shell.ts';
 import type { TestSockets } from '../../servers/test-sockets.ts';
+import { DenialLog } from './denial-log.ts';
 import type { Denied, Mechanism } from './mechanism.ts';
 
 const probeTimeoutMs = 30_000;
 /** `sandbox-exec` cannot set ARGV0. */
 const script = 'file=$1; shift 2; exec /usr/bin/sandbox-exec -p "$0" "$file" "$@"';
-const probeScript = `call() { /usr/bin/curl -q -s --noproxy '*' "$@"; }
-call "http://127.0.0.1:$1"; call --unix-socket "$2" http://localhost; call "http://127.0.0.1:$3"`;
-
-const seatbelt: Mechanism = {
-  deniesSockets: true,
-  error: 'Operation not permitted',
-  code: 'EPERM',
-  wrapperFor: (denied) => ['/bin/sh', '-c', script, profileOf(denied)],
-  close() {},
-};
+const call = `/usr/bin/curl -q -s --noproxy '*'`;
+const callPort = `${call} "http://127.0.0.1:$1"`;
+const probeScript = `${callPort}; ${call} --unix-socket "$2" http://localhost; ${call} "http://127.0.0.1:$3"`;
 
 /** Apple does not document the profiles, so this tries one on three listeners. The error says why the sandbox cannot be used. */
 export async function openSeatbelt(testSockets: TestSockets): Promise<Result<Mechanism, string>> {
@@ -29,26 +23,44 @@ export async function openSeatbelt(testSockets: TestSockets): Promise<Result<Mec
   const { port } = await testSockets.listenOnPort(listener('denied'));
   const path = await testSockets.listenOnPath(listener('denied'));
   const allowed = await testSockets.listenOnPort(listener('allowed'));
-  await runShell(probeScript, {
-    cwd: '/',
-    env: {},
-    args: ['sh', String(port), path, String(allowed.port)],
-    launcher: seatbelt.wrapperFor({ ports: [port], sockets: [path] }),
-    signal: AbortSignal.timeout(probeTimeoutMs),
-  }).exited;
+  const probe = (command: string, message: string): Promise<unknown> =>
+    runShell(command, {
+      cwd: '/',
+      env: {},
+      args: ['sh', String(port), path, String(allowed.port)],
+      launcher: wrapperOf({ ports: [port], sockets: [path] }, message),
+      signal: AbortSignal.timeout(probeTimeoutMs),
+    }).exited;
+  await probe(probeScript, 'clusterctl');
   if (reached.has('denied')) return err('sandbox-exec has let a denied connection pass');
-  return reached.has('allowed') ? ok(seatbelt) : err('sandbox-exec does not work here, as within another sandbox');
+  if (!reached.has('allowed')) return err('sandbox-exec does not work here, as within another sandbox');
+  const log = new DenialLog(port, (message) => probe(callPort, message));
+  await log.read();
+  return ok({
+    deniesSockets: true,
+    error: 'Operation not permitted',
+    code: 'EPERM',
+    wrapperFor: (denied) => wrapperOf(denied, log.message),
+    denials: () => log.read(),
+    close: () => log.close(),
+  });
 }
 
-function profileOf({ ports, sockets }: Denied): string {
+function wrapperOf(denied: Denied, message: string): readonly string[] {
+  return ['/bin/sh', '-c', script, profileOf(denied, message)];
+}
+
+function profileOf({ ports, sockets }: Denied, message: string): string {
   const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`;
+  const deny = (filter: string): string =>
+    `(deny network-outbound (remote ${filter}) (with message ${quoted(message)}))`;
   return [
     '(version 1)',
     '(allow default)',
     // A sandbox refuses setuid programs, and many tools run this one.
     '(allow process-exec (with no-sandbox) (literal "/bin/ps"))',
     // The host `localhost` would miss Java, which calls ::ffff:127.0.0.1.
-    ...ports.map((port) => `(deny network-outbound (remote tcp "*:${port}"))`),
-    ...sockets.map((path) => `(deny network-outbound (remote unix-socket (path-literal ${quoted(path)})))`),
+    ...ports.map((port) => deny(`tcp "*:${port}"`)),
+    ...sockets.map((path) => deny(`unix-socket (path-literal ${quoted(path)})`)),
   ].join(' ');
 }

@@ -177,7 +177,7 @@ async function logIn(ways: readonly Target[], login: Login): Promise<Result<Sess
   return err(failure ?? 'it has no address');
 }
 
-function defaultLogins(container: PublishingContainer | null): readonly Login[] {
+export function defaultLogins(container: PublishingContainer | null): readonly Login[] {
   const variables = container?.variables ?? {};
   const of = (name: string): string => variables[`MARIADB_${name}`] ?? variables[`MYSQL_${name}`] ?? '';
   const own =

@@ -4,19 +4,24 @@ import { PassThrough } from 'node:stream';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { errorPacket } from '../../../../faults/protocols/mysql/packets.ts';
 import type { Target } from '../../../../supervisor/ports/quiet-check.ts';
-import type { Client, FrontendServer, RunningServer } from '../kind.ts';
+import type { Client, FrontendServer, Login, Logins, RunningServer } from '../kind.ts';
 import { finished } from '../place.ts';
 import { connectTo, splice } from '../sockets.ts';
-import { projectLogins } from './access.ts';
+import { defaultLogins, projectLogins } from './access.ts';
 import { accountsDatabase } from './dump.ts';
 import { generalLog, leftOutRefusal } from './left-out.ts';
 import { socketName } from './scripts.ts';
 import { Session } from './session.ts';
+import { listOf, systemDatabases } from './sql.ts';
 
 export { dump } from './dump.ts';
 
 /** ER_UNKNOWN_ERROR. */
 const unknownError = 1105;
+
+/** It has the form `table_schema IN`, so `leftOutRefusal` does not take it for a list of the test's. */
+const enginesQuery = `SELECT lower(table_schema), lower(table_name), transactions FROM information_schema.tables
+  JOIN information_schema.engines USING (engine) WHERE NOT (table_schema IN ${listOf(systemDatabases)})`;
 
 export function frontendOf(server: FrontendServer): (client: Client) => Promise<void> {
   let warm: Promise<unknown> | null = null;
@@ -57,6 +62,24 @@ export function leftOutWatchOf({ dump, folder, spawn }: RunningServer): () => Pr
     const refusal = leftOutRefusal(lines.toString(), dump.leftOut ?? []);
     return refusal === null ? ok(undefined) : err(refusal);
   };
+}
+
+/** Each login sees the tables that it may write. */
+export async function tablesWithoutTransactions(running: RunningServer, logins: Logins): Promise<readonly string[]> {
+  const ask = async (login: Login): Promise<readonly (readonly string[])[]> => {
+    const session = await Session.openToRead(targetOf(running, login.password === ''), login);
+    return session.rows(enginesQuery).finally(() => session.close());
+  };
+  const known = projectLogins(logins);
+  const results = await Promise.allSettled((known.length > 0 ? known : defaultLogins(null)).map(ask));
+  const tables = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+  const namesOf = (hasTransactions: boolean): ReadonlySet<string> =>
+    new Set(
+      tables.flatMap(([database, table = '', transactions]) =>
+        (transactions === 'YES') === hasTransactions ? [table, `${database}.${table}`] : [],
+      ),
+    );
+  return [...namesOf(false).difference(namesOf(true))];
 }
 
 /** An account may be identified by the user of a unix socket. That of a container is out of reach. */
