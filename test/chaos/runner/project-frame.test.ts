@@ -73,3 +73,32 @@ it('reads a trace that a console has indented and wrapped', () => {
     '  File "/shop/a-long-name/of-a-folder/models.py", line 10, in life',
   ]);
 });
+
+it.each([
+  [
+    `Error
+    at Query.run (/shop/node_modules/sequelize/query.js:52:25)
+    at order (/shop/app.js:9:3) {
+  name: 'SequelizeDatabaseError',
+  parent: Error: The server is read-only
+      at Packet.asError (/shop/node_modules/mysql2/packet.js:7:17) {
+    errno: 1290
+  }
+}`,
+    'Error / Error: The server is read-only',
+  ],
+  [
+    `AggregateError [ECONNREFUSED]: 
+    at order (/shop/app.js:9:3) {
+  [errors]: [
+    Error: connect ECONNREFUSED ::1:5432
+        at afterConnect (node:net:1:1)
+  ]
+}`,
+    'AggregateError [ECONNREFUSED]:  / Error: connect ECONNREFUSED ::1:5432',
+  ],
+])('quotes the error that an error without a message wraps: %#', (log, error) => {
+  const trace = untilLastTrace(log.split('\n'));
+  expect([crashErrorOf(trace), projectFrameOf(trace, '/shop')]).toEqual([error, expect.stringContaining('app.js:9')]);
+  expect(crashErrorOf(['throw error;', '^', ...log.split('\n'), 'Node.js v26.0.0'])).toBe(error);
+});

@@ -38,14 +38,16 @@ export function crashErrorOf(output: readonly string[]): string | undefined {
   const nearEnd = (pattern: RegExp) =>
     lines.findLastIndex((line, at) => at >= lines.length - trailerLinesMax && pattern.test(line));
   const node = nearEnd(nodeVersion);
-  if (node >= 0) return nodeErrorOf(lines.slice(0, node));
+  if (node >= 0) return withWrappedError(nodeErrorOf(lines.slice(0, node)), lines);
   if (nearEnd(goFrame) >= 0) return lines.findLast((line) => /^(?:panic|fatal error): /.test(line));
   const rust = nearEnd(/^thread .* panicked at .*:$/);
   if (rust >= 0) return lines.slice(rust, rust + 2).join(' ');
   const python = pythonExceptionAt(lines);
   if (python >= 0 && python > lines.length - trailerLinesMax) return withLastLine(lines[python], lines);
   const frame = nearEnd(indentedFrame);
-  return frame < 0 ? undefined : withLastLine(lines.slice(0, frame).findLast(isUnindented), lines);
+  return frame < 0
+    ? undefined
+    : withWrappedError(withLastLine(lines.slice(0, frame).findLast(isUnindented), lines), lines);
 }
 
 /** Returns the indexes of the frames in the trace that has ended the program, the innermost first. */
@@ -152,6 +154,16 @@ function nodeErrorOf(lines: readonly string[]): string | undefined {
   if (caret < 0) return lines.findLast((line) => /^\w*(?:Error|Exception)\b/i.test(line));
   const [first, ...rest] = lines.slice(caret + 1).filter((line) => line.trim() !== '');
   return first === '{' ? [first, ...rest.slice(0, 3).map((line) => line.trim())].join(' ') : first;
+}
+
+/** An error of Node without a message, such as an AggregateError, says nothing. The first error among its fields does. */
+function withWrappedError(error: string | undefined, lines: readonly string[]): string | undefined {
+  if (error === undefined || !/^\w+(?: \[\w+\])?(?:: *)?$/.test(error)) return error;
+  const fields = lines.slice(lines.lastIndexOf(error) + 1);
+  const [wrapped] = fields.flatMap(
+    (line) => /^ +(?:[\w[\]]+: )?(\w*[Ee]rror(?: \[\w+\])?: [^\s'].*)/.exec(line)?.[1] ?? [],
+  );
+  return wrapped === undefined ? error : `${error} / ${wrapped}`;
 }
 
 /** The program may have handled this error, and exited for the reason in its last line. */
