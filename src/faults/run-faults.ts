@@ -31,6 +31,7 @@ import { AdminBackend } from './etcd/admin-backend.ts';
 import { answers, memberClients } from './etcd/member-clients.ts';
 import { StandIns } from './etcd/stand-ins.ts';
 import type { ClusterFabric } from './links/cluster-fabric.ts';
+import type { LinkEnd } from './links/direct-connections.ts';
 import { linksOf } from './links/link-carriers.ts';
 import type { Relay } from './links/relay.ts';
 import type { LiveParticipant } from './model/live-state.ts';
@@ -65,7 +66,8 @@ export interface RunFaultsOptions {
   readonly remote: { readonly faults: RemoteFaults } | null;
   /** Writes a line into the log of a process, or of a member that runs elsewhere. */
   readonly note: FaultProcesses['note'];
-  /** True for `test`, a scenario or the library, whose clients are not processes of the run. */
+  /** Returns the process that calls the library, or the command of `test`, with its descendants. */
+  readonly testEnd: () => LinkEnd;
   /** Variables by which the commands of declared clusters find the run. */
   readonly variables: Readonly<Record<string, string>>;
   readonly onEvent: (event: RunEvent) => void;
@@ -84,6 +86,7 @@ export function newRunFaults({
   relay,
   remote,
   note,
+  testEnd,
   variables,
   onEvent,
   prepareInjection,
@@ -127,7 +130,7 @@ export function newRunFaults({
       admin,
       fabric,
       proxy,
-      bypass: (links) => relay?.bypass(links, processes.all()) ?? null,
+      bypass: (links) => relay?.bypass(links, [...processes.all(), testEnd()]) ?? null,
       whyUnused: (links) => relay?.whyUnused(links, tapped(), processes.all()) ?? null,
       gaps: async (rules) => relay?.gaps(rules, processes.all()) ?? [],
     }),

@@ -138,6 +138,7 @@ function serveQueries(run: Run, summary: SummaryRecorder, ofRun: Qualifier[]): (
     if (query.type === 'summary') return { type: 'summary', text: summary.text() };
     if (query.type === 'members') return { type: 'members', id: query.id, members: await membersOf(run) };
     if (query.type === 'gaps') return { type: 'gaps', id: query.id, verdict: judge.judgeGaps(query.load) };
+    if (query.event.type.startsWith('load-')) run.hasCallerLoad = query.event.type === 'load-starts';
     if (query.event.type === 'ended') await run.lookForHarm();
     const found = await judge.judge(query.event);
     return { type: 'judged', id: query.id, qualifiers: [...ofRun.splice(0), ...found] };

@@ -379,7 +379,7 @@ export class RunningCluster implements Cluster {
     if (this.#isChecking) throw stillChecking();
     if (this.#load !== null) throw new ClusterError('refused', 'a load is already running: call check() first');
     // Report a closed or exited cluster directly. The load would only report missing responses.
-    const running = this.#execute({ type: 'list' });
+    const running = this.#execute({ type: 'list' }).then(() => this.#judge({ type: 'load-starts' }));
     const { load, stateDir } = this.#supervisor.ready;
     const target = { ...load, endpoints: this.#endpointsOfLoad() };
     const cluster = {

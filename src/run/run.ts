@@ -13,6 +13,7 @@ import { displayWidth } from '../base/text/display-width.ts';
 import { plainText } from '../base/text/plain-text.ts';
 import type { FaultController } from '../faults/control/controller.ts';
 import { removalWarnings } from '../faults/declared/removal-notes.ts';
+import { testEnd } from '../faults/links/direct-connections.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { FaultCommand } from '../faults/table.ts';
 import type { Warn } from '../supervisor/commands.ts';
@@ -87,6 +88,10 @@ export class Run {
   readonly requests = new Activity();
   /** Why the run has stopped itself: one of its processes would share data or a port with development. */
   refusal: string | null = null;
+  /** The command of `test`, once it runs. */
+  commandPid: number | undefined;
+  /** Whether the process that calls the library runs its load, which connects to the members directly on purpose. */
+  hasCallerLoad = false;
   /** Gets each timed `clusterctl wait` that has just succeeded. */
   onWaited: (request: WaitedRequest) => void = () => {};
   /** Is awaited before each fault command that comes through the control socket. */
@@ -222,6 +227,7 @@ export class Run {
       relay: resources.relay,
       remote,
       note: (name, text) => this.#logs.note(name, text),
+      testEnd: () => testEnd(options.callerPid ?? this.commandPid, !this.hasCallerLoad),
       variables: options.isIsolated ? { [runVariable]: stateDirOf(options) } : {},
       onEvent: (event) => {
         this.#hasHadFault ||= event.type === 'fault-injected';

@@ -36,6 +36,8 @@ export type TestEvent =
   /** Faults were healed. */
   | { readonly type: 'healed' }
   | Succeeded
+  /** The library is about to start its load. */
+  | { readonly type: 'load-starts' }
   /** A load that ran for `tookMs` has passed. */
   | { readonly type: 'load-passed'; readonly tookMs: number }
   /** The test is over, so its active faults are about to end. */
@@ -99,6 +101,8 @@ export class TestJudge {
         return this.#judgeEnds(records.filter(({ heal }) => heal !== null));
       case 'succeeded':
         return this.#judgeSuccess(event, { fromMs: nowMs - event.tookMs, toMs: nowMs });
+      case 'load-starts':
+        return [];
       case 'load-passed':
         return this.#judgeLoad(nowMs - event.tookMs);
       case 'ended':

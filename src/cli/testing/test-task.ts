@@ -141,6 +141,7 @@ export class TestTask implements RunTask {
       run.isolation.servers.commandGuard,
     );
     this.#command = child;
+    run.commandPid = child.pid;
     const end = () => {
       complain('the run is stopping, so the command is terminated');
       this.#isAbandoned = true;

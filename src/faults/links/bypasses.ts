@@ -5,9 +5,8 @@ import { system } from '../../base/system/system.ts';
 import { plainText } from '../../base/text/plain-text.ts';
 import { storeOfSocket } from '../../supervisor/services/protocols.ts';
 import type { Service } from '../../supervisor/services/service.ts';
-import type { ProcessHandle } from '../model/processes.ts';
 import type { LauncherFacts } from '../proxy/tap/launchers.ts';
-import { directLinks } from './direct-connections.ts';
+import { directLinks, type LinkEnd } from './direct-connections.ts';
 import { isSocketOf, tcpAdvice } from './link-gaps.ts';
 
 export interface Bypass {
@@ -17,11 +16,9 @@ export interface Bypass {
   readonly text: string;
 }
 
-type Process = Pick<ProcessHandle, 'name' | 'pids' | 'containers'>;
-
 /** Sees only the connections that are open now. `adviceFor` says how to reach a server through the relay. */
 export async function tcpBypasses(
-  processes: readonly Process[],
+  processes: readonly LinkEnd[],
   services: readonly Service[],
   adviceFor: (server: string) => string,
 ): Promise<readonly Bypass[]> {
@@ -41,7 +38,7 @@ export async function tcpBypasses(
 
 /** Returns the unix sockets of other processes, services and known databases to which a tapped process has connected. */
 export function unixBypasses(
-  processes: readonly Process[],
+  processes: readonly LinkEnd[],
   services: readonly Service[],
   launchers: readonly LauncherFacts[],
 ): readonly Bypass[] {

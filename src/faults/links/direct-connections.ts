@@ -2,10 +2,23 @@
 
 import type { Connection } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
-import type { Address, Participant } from '../../supervisor/participant.ts';
+import { type Address, type Participant, testCaller } from '../../supervisor/participant.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import type { Link } from '../model/link-backend.ts';
 import type { ProcessHandle } from '../model/processes.ts';
+
+export type LinkEnd = Pick<ProcessHandle, 'name' | 'pids' | 'containers'>;
+
+/** Returns the descendants of the test's own process as one end of a link. This process may be among them, and is left out. */
+export function testEnd(pid: number | undefined, includesItself: boolean): LinkEnd {
+  const pids = (): readonly number[] => {
+    const table = system.processes();
+    const tree = new Set(pid === undefined ? [] : [pid]);
+    for (const parent of tree) for (const child of table.children(parent)) if (child !== process.pid) tree.add(child);
+    return [...tree].slice(includesItself ? 0 : 1);
+  };
+  return { name: testCaller, pids };
+}
 
 /**
  * Returns the links that have such a connection now. Takes some milliseconds. Between two processes, `counts` gets the
@@ -13,7 +26,7 @@ import type { ProcessHandle } from '../model/processes.ts';
  */
 export function directLinks(
   links: readonly Link[],
-  processes: readonly Pick<ProcessHandle, 'name' | 'pids' | 'containers'>[],
+  processes: readonly LinkEnd[],
   services: readonly Pick<Participant, 'name' | 'addresses'>[],
   counts = (_end: Connection) => true,
 ): readonly Link[] {

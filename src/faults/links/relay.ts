@@ -17,7 +17,7 @@ import { drops } from '../proxy/link-policy.ts';
 import type { Call } from '../proxy/proxy.ts';
 import type { ProxyThread } from '../proxy/thread.ts';
 import { type Bypass, tcpBypasses, unixBypasses } from './bypasses.ts';
-import { directLinks } from './direct-connections.ts';
+import { directLinks, type LinkEnd } from './direct-connections.ts';
 import { gapsOf } from './link-gaps.ts';
 import { RelayCalls } from './relay-calls.ts';
 
@@ -128,7 +128,7 @@ export class Relay {
   }
 
   /** Says which connection on these links bypasses the relay now, and the remedy. Null if none does. */
-  bypass(links: readonly Link[], processes: readonly ProcessHandle[]): string | null {
+  bypass(links: readonly Link[], processes: readonly LinkEnd[]): string | null {
     const [direct] = directLinks(links, processes, this.#services);
     const missed = this.missedAmong(endsOf(links));
     if (missed !== null || direct === undefined) return missed;
@@ -142,9 +142,7 @@ export class Relay {
   }
 
   /** Resolves to the connections of these processes to each other and to services that the relay does not carry. */
-  async bypasses(
-    processes: readonly Pick<ProcessHandle, 'name' | 'pids' | 'containers'>[],
-  ): Promise<readonly Bypass[]> {
+  async bypasses(processes: readonly LinkEnd[]): Promise<readonly Bypass[]> {
     const services = this.#services;
     const direct = await tcpBypasses(processes, services, (server) =>
       addressAdvice(services.find(({ name }) => name === server)),

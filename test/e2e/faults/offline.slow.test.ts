@@ -1,4 +1,5 @@
 /** `offline` makes a member silent for the processes of the run and for the clients of a test. */
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -39,6 +40,39 @@ it("silences a member for the library's endpoints, which an isolation does not",
   const moved = await Promise.all(cluster.endpoints.map((url) => version(url, 30_000)));
   expect(moved).toEqual([200, 200, 200]);
   await cluster.check();
+  // The load has connected directly, and has left no such connection.
+  await cluster.offline('follower');
+}, 120_000);
+
+/** Connects to the first member at the address of etcd's member list, as a client does that syncs its endpoints. */
+const syncing = `const [first] = process.env.CLUSTERCTL_ENDPOINTS.split(',');
+const { members } = await (await fetch(first + '/v3/cluster/member/list', { method: 'POST', body: '{}' })).json();
+const { port } = new URL(members.find(({ name }) => name === 'etcd1').clientURLs[0]);
+const socket = (await import('node:net')).connect(port, '127.0.0.1');
+socket.write('GET /version HTTP/1.1\\r\\nHost: a\\r\\n\\r\\n');
+await (await import('node:events')).once(socket, 'data');`;
+const refusal = /the test.* bypasses the relay: .*member list/;
+
+it("is refused while a client of the library's caller has left the relay", async () => {
+  await using cluster = await startCluster({ links: true });
+  const script = `${syncing}console.log('connected'); process.stdin.resume().on('end', () => socket.destroy());`;
+  const client = execa(process.execPath, ['--input-type=module', '-e', script], { env: cluster.env });
+  await once(client.stdout, 'data');
+  await expect(cluster.offline('etcd1')).rejects.toThrow(refusal);
+  client.stdin.end();
+  await client;
+  await using fault = await cluster.offline('etcd1');
+  expect(fault.targets).toEqual(['etcd1']);
+}, 120_000);
+
+it('is refused while the command of a test has left the relay', async () => {
+  const fault = `(await import('node:child_process')).spawnSync(${JSON.stringify(program)}, ['fault', 'offline', 'etcd1'], { stdio: 'inherit' })`;
+  writeFileSync(join(cwd, 'syncing.mjs'), `${syncing}process.exit(${fault}.status);`);
+  const words = ['test', '--members', '3', '--links', '--', process.execPath, 'syncing.mjs'];
+
+  const ran = await execa(program, words, { cwd, env: { TMPDIR: cwd }, reject: false, all: true });
+
+  expect([ran.all, ran.exitCode]).toEqual([expect.stringMatching(refusal), 1]);
 }, 120_000);
 
 it('silences a member for the command of a test', async () => {
