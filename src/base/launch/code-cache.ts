@@ -11,8 +11,8 @@ import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 import { hasOwnFile, isPacked, readOwnFile } from '../own-files.ts';
 import { cacheFolder, readPrivateFile, writePrivateFile } from './cache-folder.ts';
-import { nodeFlags } from './debugger.ts';
 import { withDefaultHeapFlags } from './heap-limit.ts';
+import { nodeFlags } from './node.ts';
 
 /** The function that Node puts around a CommonJS module. */
 type ModuleFunction = (exports: unknown, require: unknown, module: unknown, file: string, folder: string) => void;
@@ -38,7 +38,7 @@ export class CachedScript {
     const source = readOwnFile(bundle);
     this.#key = crc32(source, crc32(nodeIdentity()));
     // V8 rejects code that was compiled under other flags, so each set of them has its own file.
-    const flags = nodeFlags().filter((flag) => !flag.startsWith('--inspect'));
+    const flags = nodeFlags.filter((flag) => !flag.startsWith('--inspect'));
     this.#name = `${program}-${process.version}-${crc32(JSON.stringify(flags), this.#key).toString(16)}`;
     this.#builtFile = bundle.replace(/(?:bundle\.)?js$/, 'cache');
     const cache =

@@ -1,4 +1,5 @@
 /** Keeps SIGUSR1 from opening Node's debugger, through which every user of the machine could run code in this process. */
+import { nodeFlags } from './node.ts';
 
 /**
  * Gives the debugger a multicast address, on which nothing can listen. `scripts/node.sh` has the same flag. `--disable-sigusr1` would not do:
@@ -11,7 +12,7 @@ const lateMs = 100;
 /** Takes SIGUSR1 away from Node. If the signal came while Node started, closes the debugger again. */
 export function keepDebuggerClosed(): void {
   process.on('SIGUSR1', () => {});
-  if (process.execArgv.includes(noAddress) || asksForDebugger(nodeFlags())) return;
+  if (process.execArgv.includes(noAddress) || asksForDebugger(nodeFlags)) return;
   // This is `inspector.close()`, whose module takes more than a millisecond to load.
   const close = () => Reflect.get(process, '_debugEnd')?.();
   close();
@@ -21,11 +22,6 @@ export function keepDebuggerClosed(): void {
 /** Returns the flags with which a new Node that has these options cannot open the debugger even while it starts. */
 export function closedDebuggerFlags(options: readonly string[]): readonly string[] {
   return asksForDebugger(options) ? [] : [noAddress];
-}
-
-/** Returns the flags of this Node, from its environment and its command line. */
-export function nodeFlags(): readonly string[] {
-  return [...(process.env['NODE_OPTIONS']?.match(/\S+/g) ?? []), ...process.execArgv];
 }
 
 /** Editors that open the debugger from a preloaded script set `--inspect-publish-uid`, which counts too. */

@@ -5,7 +5,7 @@
  * This changes V8's flags while the process runs, because the single executable has one command line for all its programs. V8 reads
  * `--max-semi-space-size` only at its start, but the factor of growth each time.
  */
-import { nodeFlags } from './debugger.ts';
+import { nodeFlags } from './node.ts';
 
 /** The size of each half of the young generation. A smaller one costs processor time, and saves nothing. */
 const semiSpaceBytesMax = 4 * 1024 * 1024;
@@ -24,7 +24,7 @@ let isLimited = false;
 
 /** Limits the heap from now on, unless the user has given flags for its growth. */
 export function limitHeap(): void {
-  if (isLimited || nodeFlags().some((flag) => /^--.*(?:semi.space|heap.growing)/.test(flag))) return;
+  if (isLimited || nodeFlags.some((flag) => /^--.*(?:semi.space|heap.growing)/.test(flag))) return;
   isLimited = true;
   const { getHeapSpaceStatistics } = process.getBuiltinModule('node:v8');
   const { PerformanceObserver } = process.getBuiltinModule('node:perf_hooks');

@@ -9,7 +9,7 @@ import { keepDebuggerClosed } from './debugger.ts';
 import { handOver } from './handover.ts';
 import { limitHeap } from './heap-limit.ts';
 import { LateBundles } from './late-bundles.ts';
-import { nodeMajorMin, passNodeOn, restoreNodeOptions } from './node.ts';
+import { nodeFlags, nodeMajorMin, passNodeOn, restoreNodeOptions } from './node.ts';
 import { ignoreSignals, inheritedIgnoredSignals } from './signals.ts';
 
 const program = parse(__filename).name;
@@ -27,11 +27,9 @@ if (process.platform === 'win32') {
 if (!program.startsWith('etcd')) passNodeOn();
 keepDebuggerClosed();
 // Node's warnings are for those who change this program, and ask for them with --trace-warnings.
-if (![...process.execArgv, process.env['NODE_OPTIONS']].join().includes('--trace-warnings'))
-  process.removeAllListeners('warning');
+if (!nodeFlags.includes('--trace-warnings')) process.removeAllListeners('warning');
 const ignoredSignals = inheritedIgnoredSignals();
 ignoreSignals(ignoredSignals);
-// Up to here, the variable has only options that this Node obeys.
 restoreNodeOptions();
 nameProcess(program.endsWith('host') ? 'clusterctl-host' : program);
 

@@ -6,6 +6,15 @@ export const nodeMajorMin = 26;
 /** Has NODE_OPTIONS while one of clusterctl's programs starts, because those options are for the user's processes. */
 export const savedOptionsVariable = 'CLUSTERCTL_SAVED_NODE_OPTIONS';
 
+/**
+ * The flags that this Node obeys. Only for the launcher, which loads this module before it restores NODE_OPTIONS. The single executable ignores
+ * that variable.
+ */
+export const nodeFlags: readonly string[] = [
+  ...(isPacked() ? [] : (process.env['NODE_OPTIONS']?.match(/\S+/g) ?? [])),
+  ...process.execArgv,
+];
+
 /** Makes clusterctl, the bundled etcd and its tools run on this Node, in all processes that this one starts. */
 export function passNodeOn(): void {
   if (isNode()) process.env['CLUSTERCTL_NODE'] = process.execPath;

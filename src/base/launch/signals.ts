@@ -1,6 +1,6 @@
 /** Ignores the signals that a program in Go ignores (package os/signal). Node would die of them. */
 import { closeSync, constants, fstatSync, openSync, statSync } from 'node:fs';
-import { nodeFlags } from './debugger.ts';
+import { nodeFlags } from './node.ts';
 
 /** Node itself ignores SIGPIPE and SIGXFSZ, and `debugger.ts` takes SIGUSR1. */
 const alwaysIgnored = ['SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGIO', 'SIGPWR'] as const;
@@ -32,7 +32,7 @@ export function ignoreSignals(inherited: readonly NodeJS.Signals[]): void {
   // A listener would not do for these two: the kernel would repeat the read or write that has raised them, for ever.
   const signals = [...alwaysIgnored, ...inherited.filter((signal) => signal !== 'SIGTTIN' && signal !== 'SIGTTOU')];
   // V8's profiler takes its samples with SIGPROF.
-  if (!nodeFlags().some((flag) => /^--(?:cpu[-_])?prof/.test(flag))) signals.push('SIGPROF');
+  if (!nodeFlags.some((flag) => /^--(?:cpu[-_])?prof/.test(flag))) signals.push('SIGPROF');
   for (const signal of signals) process.on(signal, () => {});
 }
 
