@@ -10,7 +10,7 @@ import { trafficOn } from '../links/on-links.ts';
 import type { Link } from '../model/link-backend.ts';
 import { endsOf } from '../model/link-resolver.ts';
 import { TargetResolver } from '../model/target-resolver.ts';
-import { type FileCalls, findProcess, type Outcome, type SteeredLinks, success } from '../model/tools.ts';
+import { type FileCalls, type Outcome, type SteeredLinks, success } from '../model/tools.ts';
 import type { FaultCommand } from '../table.ts';
 import { type ActiveFault, ActiveFaults } from './active-faults.ts';
 import { Admission } from './admission.ts';
@@ -138,9 +138,13 @@ export class FaultController {
 
   /** Call this when the state of a process may have changed. Ends faults that were undone externally. */
   reconcile(): void {
-    for (const active of this.#active.all) {
+    const faults = this.#active.all;
+    if (faults.length === 0) return;
+    // `kill all` has a fault for each process, and each of them changes, so a listing for each fault would take cubic time.
+    const processes = new Map(this.#options.processes.all().map((process) => [process.name, process]));
+    for (const active of faults) {
       const { kind, plan, starts } = active;
-      const process = findProcess(plan.process, this.#options);
+      const process = plan.process === undefined ? undefined : processes.get(plan.process);
       if (kind.isUndone?.(process === undefined || process.starts > starts, process) !== true) continue;
       this.#active.end(active);
       if ('steps' in kind) void this.#options.procedures.end(plan);

@@ -741,6 +741,18 @@ describe('several faults', () => {
     expect(faults.faults().map(({ command }) => command)).toEqual(['throttle a 50%']);
   });
 
+  it('share one listing of the processes when a process changes, and need none if there is no fault', async () => {
+    const { faults, processes } = setUp();
+    const listings = vi.spyOn(processes, 'all');
+    faults.reconcile();
+    expect(listings).not.toHaveBeenCalled();
+    await text(faults, 'pause all');
+    listings.mockClear();
+    processes.resume('b');
+    expect(listings).toHaveBeenCalledOnce();
+    expect(faults.faults().map(({ command }) => command)).toEqual(['pause a', 'pause c']);
+  });
+
   it('are all healed at shutdown without restarting processes, and nothing runs afterwards', async () => {
     const { faults, links, processes } = setUp();
     await text(faults, 'partition --isolate a');
