@@ -15,9 +15,10 @@ export interface Moment {
 export function chronicleOf({ heading, records }: RecordedRun, observation: Observation): Moment[] {
   const wallMs = heading.wallMs - heading.at;
   const campaigns = campaignsOf(observation);
+  const campaignsByTerm = Map.groupBy(campaigns, ({ term }) => term);
   // The votes say more than the event.
   const isTold = (event: RunEvent) =>
-    event.type === 'election' && campaigns.some(({ member, term }) => member === event.member && term === event.term);
+    event.type === 'election' && campaignsByTerm.get(event.term)?.some(({ member }) => member === event.member);
   const steps = records.flatMap((record) => {
     if (record.type !== 'step') return [];
     const { at, text, outcome, detail } = record;

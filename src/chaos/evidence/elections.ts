@@ -16,11 +16,13 @@ export function electionsOf(run: Pick<Observation, 'processes' | 'messages' | 'e
   const campaigns = campaignsOf(run);
   const news = run.events.filter((event) => event.type === 'election' || event.type === 'leader-changed');
   const terms = new Set([...campaigns, ...news].flatMap(({ term }) => term ?? []));
+  const campaignsByTerm = Map.groupBy(campaigns, ({ term }) => term);
+  const newsByTerm = Map.groupBy(news, ({ term }) => term);
   return [...terms]
     .sort((a, b) => a - b)
     .map((term) => {
-      const asked = campaigns.filter((campaign) => campaign.term === term);
-      const known = news.filter((event) => event.term === term);
+      const asked = campaignsByTerm.get(term) ?? [];
+      const known = newsByTerm.get(term) ?? [];
       const requests = known.filter(
         (event) => event.type === 'election' && !asked.some(({ member }) => member === event.member),
       );

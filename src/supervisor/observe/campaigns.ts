@@ -1,5 +1,6 @@
 /** Tells how elections came about, from the messages between members: who asked for votes and why, and who voted how. Pure. */
 
+import { bisect } from '../../base/algorithms/bisect.ts';
 import { quorumOf } from '../../base/algorithms/quorum.ts';
 import { latencyText } from './format.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
@@ -39,14 +40,22 @@ export interface Campaign {
 }
 
 type Observed = Pick<Observation, 'processes' | 'formerMembers' | 'messages' | 'events'>;
+type LeaderChange = Extract<RunEvent, { type: 'leader-changed' }>;
+
+/** Lets a campaign read only its own time and term, because a recording may have thousands of campaigns. All lists are oldest first. */
+interface ElectionIndex extends Pick<Observation, 'messages' | 'events'> {
+  readonly nameOf: NameOf;
+  readonly changes: readonly LeaderChange[];
+  readonly changesByTerm: ReadonlyMap<number | null, readonly LeaderChange[]>;
+  /** The responses that grant a vote. */
+  readonly grantsByTerm: ReadonlyMap<number, readonly MessageFacts[]>;
+}
 
 /** Returns the attempts of a member to lead in a term, oldest first. Only failed pre-votes and restores let it make several. */
 export function campaignsIn(observation: Observed, member: string, term: number): readonly Campaign[] {
-  const nameOf = namesIn(observation);
-  const requests = observation.messages.filter((one) => asksForVote(one) && nameOf(one.from) === member);
-  return attemptsOf(requests).flatMap((attempt) =>
-    attempt.asked[0]?.term === term ? campaignOf(attempt, observation, nameOf) : [],
-  );
+  const index = electionIndex(observation);
+  const requests = observation.messages.filter((one) => asksForVote(one) && index.nameOf(one.from) === member);
+  return attemptsOf(requests).flatMap((attempt) => (attempt.asked[0]?.term === term ? campaignOf(attempt, index) : []));
 }
 
 /** Returns the campaign that an `election` begins or a `leader-changed` ends. Null if there is none, or nobody has reported it. */
@@ -65,7 +74,7 @@ export function lastElected(events: readonly RunEvent[]): RunEvent | undefined {
 }
 
 /** Whether the leader was only presumed lost, as during a pause of all members, and has not been elected again. */
-function isReturn(change: Extract<RunEvent, { type: 'leader-changed' }>, events: readonly RunEvent[]): boolean {
+function isReturn(change: LeaderChange, events: readonly RunEvent[]): boolean {
   const previous = events
     .filter((other) => other.type === 'leader-changed')
     .findLast(({ cluster, atMs }) => cluster === change.cluster && atMs < change.atMs);
@@ -78,11 +87,30 @@ function asksForVote({ seen, type }: MessageFacts): boolean {
 
 /** Returns all attempts, in the order in which they began. */
 export function campaignsOf(observation: Observed): readonly Campaign[] {
-  const nameOf = namesIn(observation);
+  const index = electionIndex(observation);
   return [...Map.groupBy(observation.messages.filter(asksForVote), ({ from }) => from).values()]
     .flatMap(attemptsOf)
-    .flatMap((attempt) => campaignOf(attempt, observation, nameOf))
+    .flatMap((attempt) => campaignOf(attempt, index))
     .sort((a, b) => a.atMs - b.atMs);
+}
+
+function electionIndex(observation: Observed): ElectionIndex {
+  const { messages, events } = observation;
+  const changes = events.filter((event) => event.type === 'leader-changed');
+  const grants = messages.filter(({ type, reject }) => type === 'MsgVoteResp' && !reject);
+  return {
+    messages,
+    events,
+    nameOf: namesIn(observation),
+    changes,
+    changesByTerm: Map.groupBy(changes, ({ term }) => term),
+    grantsByTerm: Map.groupBy(grants, ({ term }) => term),
+  };
+}
+
+/** Returns how many items precede a moment. They must be oldest first. */
+function countBefore(items: readonly { readonly atMs: number }[], atMs: number): number {
+  return bisect(0, items.length, (at) => (items[at]?.atMs ?? atMs) < atMs);
 }
 
 /** The requests of one campaign, and when the member's next campaign began. */
@@ -115,27 +143,19 @@ function continues(previous: MessageFacts, request: MessageFacts): boolean {
   return request.atMs - request.silentMs <= previous.atMs + roundingMs;
 }
 
-function campaignOf(
-  { asked, untilMs }: Attempt,
-  { messages: all, events }: Pick<Observation, 'messages' | 'events'>,
-  nameOf: NameOf,
-): Campaign[] {
+function campaignOf({ asked, untilMs }: Attempt, index: ElectionIndex): Campaign[] {
+  const { nameOf } = index;
   const [first] = asked;
   if (first === undefined) return [];
   const votes = asked.filter(({ type }) => type === 'MsgVote');
   const decisive = votes.length > 0 ? votes : asked;
   // A response that a fault has held back until long after the victory was not part of the election.
-  const victory = events.find(
-    (event) =>
-      event.type === 'leader-changed' &&
-      event.term === first.term &&
-      event.atMs > first.atMs - noticedMs &&
-      nameOf(event.to) === nameOf(first.from),
-  );
+  const victory = index.changesByTerm
+    .get(first.term)
+    ?.find(({ atMs, to }) => atMs > first.atMs - noticedMs && nameOf(to) === nameOf(first.from));
   const endMs = Math.min(untilMs, (victory?.atMs ?? untilMs) + noticedMs);
-  const during = all.filter(({ atMs }) => atMs < endMs);
   const voters = new Set(decisive.map(({ to }) => to));
-  const ballots = [...voters].map((to) => [nameOf(to), ballotOf(decisive, to, during, nameOf)] as const);
+  const ballots = [...voters].map((to) => [nameOf(to), ballotOf(decisive, to, endMs, index)] as const);
   const lastRound = asked.findLast(({ type, to }) => type === first.type && to === first.to) ?? first;
   return [
     {
@@ -144,7 +164,7 @@ function campaignOf(
       atMs: first.atMs,
       lastRoundMs: lastRound.atMs,
       silentMs: (votes.length > 0 ? lastRound : first).silentMs,
-      isLeaderGone: (first.silentMs ?? 0) < noticedMs && hasJustLostLeader(events, first.atMs, nameOf),
+      isLeaderGone: (first.silentMs ?? 0) < noticedMs && hasJustLostLeader(first.atMs, index),
       isHandedOver: asked.some(({ contextBytes }) => contextBytes > 0),
       isPreVote: votes.length === 0,
       ballots: new Map(ballots),
@@ -153,30 +173,29 @@ function campaignOf(
 }
 
 /** Whether the last leader's process ended shortly before this moment. */
-function hasJustLostLeader(events: readonly RunEvent[], atMs: number, nameOf: NameOf): boolean {
-  const last = events.findLast((event) => event.type === 'leader-changed' && event.atMs < atMs);
-  const leader = last?.type === 'leader-changed' ? nameOf(last.to) : null;
-  return events.some(
-    (event) =>
-      event.type === 'member-exited' &&
-      event.name === leader &&
-      Math.abs(atMs - event.atMs) < noticedMs &&
-      event.atMs > (last?.atMs ?? 0),
+function hasJustLostLeader(atMs: number, { events, changes, nameOf }: ElectionIndex): boolean {
+  const last = changes[countBefore(changes, atMs) - 1];
+  if (last === undefined) return false;
+  const around = events.slice(countBefore(events, atMs - noticedMs), countBefore(events, atMs + noticedMs));
+  return around.some(
+    (event) => event.type === 'member-exited' && event.name === nameOf(last.to) && event.atMs > last.atMs,
   );
 }
 
-function ballotOf(asked: readonly MessageFacts[], voter: string, all: readonly MessageFacts[], nameOf: NameOf): Ballot {
+/** Only the messages before `endMs` count. */
+function ballotOf(asked: readonly MessageFacts[], voter: string, endMs: number, index: ElectionIndex): Ballot {
+  const { messages, grantsByTerm, nameOf } = index;
   const [first] = asked;
   if (first === undefined) return { type: 'unanswered' };
   const { from: candidate, term } = first;
   const type = `${first.type}Resp`;
-  const answer = all.find(
+  const during = messages.slice(countBefore(messages, first.atMs), countBefore(messages, endMs));
+  const answer = during.find(
     (one) =>
       one.type === type &&
       one.seen === 'received' &&
       one.from === voter &&
       one.to === candidate &&
-      one.atMs >= first.atMs &&
       // Who refuses names its own term.
       (one.reject || one.term === term),
   );
@@ -184,7 +203,7 @@ function ballotOf(asked: readonly MessageFacts[], voter: string, all: readonly M
   if (!answer.reject) return { type: 'granted' };
   // A pre-vote can be granted to several members, so a grant to another member does not explain a refusal.
   if (first.type === 'MsgPreVote') return { type: 'refused', for: null };
-  const other = all.find((one) => one.type === type && one.from === voter && one.term === term && !one.reject);
+  const other = grantsByTerm.get(term)?.find(({ from, atMs }) => from === voter && atMs < endMs);
   return { type: 'refused', for: other === undefined ? null : nameOf(other.to) };
 }
 

@@ -1,12 +1,16 @@
 /** Reads a recording that an earlier version of this program made of a real cluster: etcd1 was killed, then etcd3 handed over to it. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { chronicleOf } from '../../../src/chaos/evidence/chronicle.ts';
 import { electionsOf } from '../../../src/chaos/evidence/elections.ts';
 import { leaderlessText, storyOf } from '../../../src/chaos/evidence/story.ts';
 import { changesBetween } from '../../../src/chaos/recording/changes.ts';
 import { recordSchema } from '../../../src/chaos/recording/format.ts';
 import { readRecording } from '../../../src/chaos/recording/read.ts';
 import { Replay } from '../../../src/chaos/recording/replay.ts';
+import { longRecording } from '../../support/chaos/long-recording.ts';
+import { scratchFolder } from '../../support/clusters/clusters.ts';
 
 const file = join(import.meta.dirname, '../../testdata/recording/version-1.jsonl');
 const read = readRecording(file);
@@ -56,6 +60,29 @@ it('tells who asked for votes and why, who voted for whom, and who won', () => {
       'etcd1 leads in term 4 in place of etcd3, after 20 ms without a leader.',
     ],
   ]);
+});
+
+it('reads each message and event of a long recording about as often as those of a short one', () => {
+  const readsPerRepetition = (count: number): number => {
+    const path = join(scratchFolder(), 'recording.jsonl');
+    writeFileSync(path, longRecording(count));
+    const result = readRecording(path);
+    const long = result.ok ? result.value : expect.fail(result.error);
+    const whole = new Replay(long).observationAt(Number.MAX_SAFE_INTEGER, true);
+    let reads = 0;
+    const counted = <T extends object>(item: T): T =>
+      new Proxy(item, {
+        get(target, key) {
+          reads++;
+          return Reflect.get(target, key);
+        },
+      });
+    const observation = { ...whole, messages: whole.messages.map(counted), events: whole.events.map(counted) };
+    expect(electionsOf(observation)).toHaveLength(3 * count);
+    expect(chronicleOf(long, observation).filter(({ text }) => text.includes('asked'))).toHaveLength(5 * count);
+    return reads / count;
+  };
+  expect(readsPerRepetition(100) / readsPerRepetition(10)).toBeLessThan(1.3);
 });
 
 it('brings back any moment, in any order', () => {
