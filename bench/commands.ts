@@ -1,5 +1,6 @@
 /**
- * Measures the processor time of commands, each beside its floor: `logs` and `attach` on 200,000 lines, and `etcdctl put`.
+ * Measures the processor time of commands, each beside its floor: `logs` and `attach` on 200,000 lines, `replay` of 3,000 elections,
+ * `fault` on 200 processes, and `etcdctl put`.
  *
  *   REAL_ETCD_DIR=<folder with etcd and benchmark> npm run bench -- commands [--rounds 3] [--checkout OTHER]
  */
@@ -8,6 +9,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
+import { z } from 'zod';
+import { longRecording } from '../test/support/chaos/long-recording.ts';
 import { childrenCpuMicros, cpuMicros } from '../test/support/machine/process-use.ts';
 import { median, realFolder, startCluster, stopCluster } from './support/member-load.ts';
 
@@ -73,12 +76,41 @@ function attached(pattern: string): Measurement {
   };
 }
 
+function replayed(repetitions: number, times = 1): Measurement {
+  const file = join(folder.path, `recording-${repetitions}.jsonl`);
+  writeFileSync(file, longRecording(repetitions));
+  const once = cpuOf(clusterctl, ['replay', file]);
+  return async () => times * (await once());
+}
+
+/** Measures the supervisor, which does the work of a fault. */
+function killed(processes: number, times = 1): Measurement {
+  const procfile = `Procfile.${processes}`;
+  const entries = Array.from({ length: processes }, (_, at) => `idle${at}: sleep 600\n`);
+  writeFileSync(join(folder.path, procfile), entries.join(''));
+  const run = (...args: string[]) => execa(clusterctl, [...args, '-f', procfile], options);
+  return async () => {
+    await run('start', '--detach');
+    try {
+      await run('wait');
+      const { pid } = z.object({ pid: z.number() }).parse(JSON.parse((await run('status', '--json')).stdout));
+      const before = cpuMicros(pid);
+      await run('fault', 'kill', 'all');
+      return (times * (cpuMicros(pid) - before)) / 1000;
+    } finally {
+      await run('stop');
+    }
+  };
+}
+
 console.log(`${`CPU, medians of ${values.rounds} rounds`.padEnd(40)}   command     floor     ratio`);
 await execa(clusterctl, ['start'], { ...options, stdout: 'ignore' });
 const logs = (...args: string[]): Measurement => cpuOf(clusterctl, ['logs', ...args]);
 await compare('logs --grep, a repeated group', logs('--grep', group), 'a plain word', logs('--grep', word));
 await compare('logs --json', logs('--json'), 'as text', logs());
 await compare('attach --grep without a history, a group', attached(group), 'a plain word', attached(word));
+await compare('replay, 3,000 elections', replayed(1000), '10 × 300 elections', replayed(100, 10));
+await compare('fault kill all, 200 processes', killed(200), '4 × 50 processes', killed(50, 4));
 
 const cluster = await startCluster({ name: 'etcd', binary: join(realFolder(), 'etcd') }, 1);
 try {
