@@ -131,6 +131,19 @@ describe.skipIf(!canRun)(`the downloads (they need root, ${needed.join(', ')})`,
       expect(printed).toMatch(/User alice created[\s\S]*greeting\nhello$/);
     });
 
+    it('limits the heap of a member, whatever NODE_OPTIONS says', async () => {
+      const printed = await use(`
+        export NODE_OPTIONS=--max-semi-space-size=64
+        etcd 2> etcd.log &
+        etcdctl --dial-timeout=60s --command-timeout=60s put a b
+        etcdctl check datascale --load s > /dev/null
+        exec 3<> /dev/tcp/127.0.0.1/2379
+        printf 'GET /metrics HTTP/1.0\\r\\n\\r\\n' >&3
+        grep ^go_gc_duration_seconds_count <&3`);
+      // This load takes about 42 collections with the limit, and 19 if the young generation may grow.
+      expect(Number(/_count (\d+)/.exec(printed)?.[1])).toBeGreaterThan(30);
+    });
+
     it('prints a guide', async () => {
       expect(await use('clusterctl help run-a-procfile')).toMatch(/^# Run a Procfile\n/);
     });
