@@ -76,9 +76,10 @@ function attached(pattern: string): Measurement {
   };
 }
 
+/** Each repetition has three elections. */
 function replayed(repetitions: number, times = 1): Measurement {
   const file = join(folder.path, `recording-${repetitions}.jsonl`);
-  writeFileSync(file, longRecording(repetitions));
+  writeFileSync(file, longRecording('test/testdata/recording/version-1.jsonl', repetitions));
   const once = cpuOf(clusterctl, ['replay', file]);
   return async () => times * (await once());
 }

@@ -65,7 +65,7 @@ it('tells who asked for votes and why, who voted for whom, and who won', () => {
 it('reads each message and event of a long recording about as often as those of a short one', () => {
   const readsPerRepetition = (count: number): number => {
     const path = join(scratchFolder(), 'recording.jsonl');
-    writeFileSync(path, longRecording(count));
+    writeFileSync(path, longRecording(file, count));
     const result = readRecording(path);
     const long = result.ok ? result.value : expect.fail(result.error);
     const whole = new Replay(long).observationAt(Number.MAX_SAFE_INTEGER, true);

@@ -1,13 +1,11 @@
-/** Makes a long recording out of a short one of a real cluster, which has three elections. */
+/** Makes a long recording out of a short one. */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 
-const file = join(import.meta.dirname, '../../testdata/recording/version-1.jsonl');
-/** Both exceed what the short recording takes. */
+/** The short recording must take less time and fewer terms. */
 const [repetitionMs, repetitionTerms] = [60_000, 10];
 
-/** Returns the text of a recording in which the same run happens `count` times, each time later and in higher terms. */
-export function longRecording(count: number): string {
+/** Returns the text of a recording in which the run of `file` happens `count` times, each time later and in higher terms. */
+export function longRecording(file: string, count: number): string {
   const [heading = '', ...lines] = readFileSync(file, 'utf8').trim().split('\n');
   const repetitions = Array.from({ length: count }, (_, repetition) => {
     const shift = (key: string, value: unknown): unknown => {
