@@ -182,6 +182,10 @@ export class EtcdClient {
     this.caller.channel.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   async #repeat(
     path: string,
     request: Uint8Array,

@@ -96,28 +96,20 @@ async function overwritten(file: string, position: number, bytes: number): Promi
 }
 
 async function bytesAt(path: string, position: number, bytes: number): Promise<Buffer> {
-  const file = await open(path, 'r');
-  try {
-    const buffer = Buffer.alloc(bytes);
-    await file.read(buffer, 0, bytes, position);
-    return buffer;
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'r');
+  const buffer = Buffer.alloc(bytes);
+  await file.read(buffer, 0, bytes, position);
+  return buffer;
 }
 
 async function invert(path: string, position: number, before: Buffer): Promise<void> {
-  const file = await open(path, 'r+');
-  try {
-    await file.write(
-      before.map((octet) => octet ^ 0xff),
-      0,
-      null,
-      position,
-    );
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'r+');
+  await file.write(
+    before.map((octet) => octet ^ 0xff),
+    0,
+    null,
+    position,
+  );
 }
 
 /** Returns the path of the last file with this ending, by name. Null if there is none. */

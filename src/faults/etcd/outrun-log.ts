@@ -37,14 +37,10 @@ export async function outrunOwnLog(
   signal: AbortSignal,
 ): Promise<Result<number, string>> {
   const members = [processCalled(name, tools)];
-  const client = await clientOf(members, tools);
-  try {
-    const allowed = await checkRights(client);
-    const last = (await tools.members.status(name))?.lastIndex ?? null;
-    return allowed.ok ? await outrunLog(client, members, last, tools, signal) : allowed;
-  } finally {
-    client.close();
-  }
+  using client = await clientOf(members, tools);
+  const allowed = await checkRights(client);
+  const last = (await tools.members.status(name))?.lastIndex ?? null;
+  return allowed.ok ? await outrunLog(client, members, last, tools, signal) : allowed;
 }
 
 /**

@@ -63,17 +63,13 @@ function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
       const { endpoint, generated } = process;
       if (endpoint === null)
         return err(`${target} has no client endpoint: set etcd.endpoint for it in clusterctl.yaml`);
-      const client = await tools.connect([endpoint]);
-      try {
-        const status = await insist(() => client.call('/etcdserverpb.Maintenance/Status', {}, callOptions), signal);
-        const memberId = status.header?.memberId ?? 0n;
-        raised = { memberId, process };
-        if (generated !== null) writeAlarmNote(generated.dataDir, memberId);
-        await call(client, { action: actions.activate, memberId, alarm: alarms[alarm] }, signal);
-        return success;
-      } finally {
-        client.close();
-      }
+      using client = await tools.connect([endpoint]);
+      const status = await insist(() => client.call('/etcdserverpb.Maintenance/Status', {}, callOptions), signal);
+      const memberId = status.header?.memberId ?? 0n;
+      raised = { memberId, process };
+      if (generated !== null) writeAlarmNote(generated.dataDir, memberId);
+      await call(client, { action: actions.activate, memberId, alarm: alarms[alarm] }, signal);
+      return success;
     },
     async end({ deadline }) {
       if (raised === null) return success;
@@ -82,31 +78,23 @@ function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
       // A reload has taken the cluster out of the run. If it is a generated one, its next run disarms the alarm,
       // because the note is left.
       if (members.length === 0) return success;
-      const client = await clientOf(members, tools);
-      try {
-        await call(client, { action: actions.deactivate, memberId, alarm: alarms[alarm] }, deadline);
-        const left = await call(client, { action: actions.get }, deadline);
-        // The member may have raised the other alarm as well, by another fault.
-        if (process.generated !== null && !left.alarms.some((active) => active.memberId === memberId)) {
-          removeAlarmNote(process.generated.dataDir);
-        }
-        return success;
-      } finally {
-        client.close();
+      using client = await clientOf(members, tools);
+      await call(client, { action: actions.deactivate, memberId, alarm: alarms[alarm] }, deadline);
+      const left = await call(client, { action: actions.get }, deadline);
+      // The member may have raised the other alarm as well, by another fault.
+      if (process.generated !== null && !left.alarms.some((active) => active.memberId === memberId)) {
+        removeAlarmNote(process.generated.dataDir);
       }
+      return success;
     },
   };
 }
 
 /** Disarms all alarms of the member `name`. Rejects after some seconds without a quorum. */
 export async function disarmAll(name: string, memberId: bigint, tools: FaultTools): Promise<void> {
-  const client = await clientOf(clusterOf(processCalled(name, tools), tools), tools);
-  try {
-    for (const alarm of Object.values(alarms)) {
-      await call(client, { action: actions.deactivate, memberId, alarm }, AbortSignal.timeout(disarmTimeoutMs));
-    }
-  } finally {
-    client.close();
+  using client = await clientOf(clusterOf(processCalled(name, tools), tools), tools);
+  for (const alarm of Object.values(alarms)) {
+    await call(client, { action: actions.deactivate, memberId, alarm }, AbortSignal.timeout(disarmTimeoutMs));
   }
 }
 

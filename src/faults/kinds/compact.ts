@@ -19,14 +19,10 @@ export const compact = defineEtcdFault<{ readonly type: 'compact' }>({
 });
 
 async function compactAll(tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
-  const client = await clientOf(tools.processes.all(), tools);
-  try {
-    const read = () => client.call('/etcdserverpb.KV/Range', { key: Buffer.from('\0') }, callOptions);
-    const revision = (await insist(read, signal)).header?.revision ?? 0;
-    const done = await client.call('/etcdserverpb.KV/Compact', { revision, physical: true }, maintenanceOptions);
-    // Nothing has been written since the last compaction.
-    return done.ok || done.error.message.includes('has been compacted') ? success : err(explained(done.error));
-  } finally {
-    client.close();
-  }
+  using client = await clientOf(tools.processes.all(), tools);
+  const read = () => client.call('/etcdserverpb.KV/Range', { key: Buffer.from('\0') }, callOptions);
+  const revision = (await insist(read, signal)).header?.revision ?? 0;
+  const done = await client.call('/etcdserverpb.KV/Compact', { revision, physical: true }, maintenanceOptions);
+  // Nothing has been written since the last compaction.
+  return done.ok || done.error.message.includes('has been compacted') ? success : err(explained(done.error));
 }

@@ -26,11 +26,7 @@ export const defrag = defineEtcdFault<CommandOn<'defrag'>>({
 async function defragment(name: string, tools: FaultTools): Promise<Outcome> {
   const { endpoint } = processCalled(name, tools);
   if (endpoint === null) return err(`${name} has no client endpoint: set etcd.endpoint for it in clusterctl.yaml`);
-  const client = await tools.connect([endpoint]);
-  try {
-    const done = await client.call('/etcdserverpb.Maintenance/Defragment', {}, maintenanceOptions);
-    return done.ok ? success : err(explained(done.error));
-  } finally {
-    client.close();
-  }
+  using client = await tools.connect([endpoint]);
+  const done = await client.call('/etcdserverpb.Maintenance/Defragment', {}, maintenanceOptions);
+  return done.ok ? success : err(explained(done.error));
 }

@@ -31,17 +31,13 @@ export const outdate = defineEtcdFault<CommandOn<'outdate'>>({
 });
 
 async function leaveBehind(name: string, tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
-  const client = await clientWithout(name, tools);
-  try {
-    // Without the rights for an entry, the member would be down for nothing.
-    const allowed = await checkRights(client);
-    if (!allowed.ok) return allowed;
-    const last = (await tools.members.status(name))?.lastIndex ?? null;
-    if (processCalled(name, tools).state === 'running') await tools.processes.kill(name);
-    const others = othersOf(name, tools).filter(({ state }) => state === 'running');
-    const outrun = await outrunLog(client, others, last, tools, signal);
-    return outrun.ok ? success : outrun;
-  } finally {
-    client.close();
-  }
+  using client = await clientWithout(name, tools);
+  // Without the rights for an entry, the member would be down for nothing.
+  const allowed = await checkRights(client);
+  if (!allowed.ok) return allowed;
+  const last = (await tools.members.status(name))?.lastIndex ?? null;
+  if (processCalled(name, tools).state === 'running') await tools.processes.kill(name);
+  const others = othersOf(name, tools).filter(({ state }) => state === 'running');
+  const outrun = await outrunLog(client, others, last, tools, signal);
+  return outrun.ok ? success : outrun;
 }

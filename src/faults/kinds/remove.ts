@@ -130,28 +130,20 @@ function requestSteps(name: string, asked: string, tools: FaultTools): Steps {
 }
 
 async function isStillListed(name: string, tools: FaultTools, signal: AbortSignal): Promise<boolean> {
-  const client = await clientWithout(name, tools);
-  try {
-    // This request goes through the log. Once it is committed, an earlier removal is committed too, or never will be.
-    await insist(() => client.call('/etcdserverpb.Maintenance/Alarm', {}, callOptions), signal);
-    return (await insist(() => memberAt(client, ownMember(name, tools).peerUrl), signal)) !== undefined;
-  } finally {
-    client.close();
-  }
+  using client = await clientWithout(name, tools);
+  // This request goes through the log. Once it is committed, an earlier removal is committed too, or never will be.
+  await insist(() => client.call('/etcdserverpb.Maintenance/Alarm', {}, callOptions), signal);
+  return (await insist(() => memberAt(client, ownMember(name, tools).peerUrl), signal)) !== undefined;
 }
 
 async function takeOut(name: string, tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
   const { dataDir, peerUrl } = ownMember(name, tools);
   await requireRoot(name, tools);
-  const client = await clientWithout(name, tools);
-  try {
-    await tools.processes.kill(name);
-    writeFaultNote(dataDir, { type: 'removed' });
-    await removeMember(client, peerUrl, signal);
-    return success;
-  } finally {
-    client.close();
-  }
+  using client = await clientWithout(name, tools);
+  await tools.processes.kill(name);
+  writeFaultNote(dataDir, { type: 'removed' });
+  await removeMember(client, peerUrl, signal);
+  return success;
 }
 
 async function putBack(name: string, tools: FaultTools, { begun, deadline }: Closing): Promise<Outcome> {

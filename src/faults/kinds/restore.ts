@@ -120,15 +120,11 @@ async function save(names: readonly string[], tools: FaultTools, signal: AbortSi
   const attempt = async (): Promise<Result<number, { readonly message: string }>> => {
     const leader = await tools.leaderOf(names);
     if (leader === null) return err({ message: 'no member leads' });
-    const client = await clientOf([processCalled(leader, tools)], tools);
-    try {
-      const read = await client.call('/etcdserverpb.KV/Range', { key: Buffer.from('\0') }, callOptions);
-      if (!read.ok) return read;
-      const saved = await tools.saveSnapshot(client, part, signal);
-      return saved.ok ? ok(read.value.header?.revision ?? 0) : saved;
-    } finally {
-      client.close();
-    }
+    using client = await clientOf([processCalled(leader, tools)], tools);
+    const read = await client.call('/etcdserverpb.KV/Range', { key: Buffer.from('\0') }, callOptions);
+    if (!read.ok) return read;
+    const saved = await tools.saveSnapshot(client, part, signal);
+    return saved.ok ? ok(read.value.header?.revision ?? 0) : saved;
   };
   try {
     const revision = await insist(attempt, signal);

@@ -141,11 +141,7 @@ export async function databaseBytes(path: string, skipsHash: boolean): Promise<R
 async function copyDatabase(from: string, to: string, bytes: number): Promise<void> {
   await copyFile(from, to);
   await chmod(to, 0o600);
-  const file = await open(to, 'r+');
-  try {
-    await file.truncate(bytes);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(to, 'r+');
+  await file.truncate(bytes);
+  await file.sync();
 }

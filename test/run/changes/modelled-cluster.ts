@@ -254,7 +254,7 @@ export class ModelledRun {
         if (waitMs > timeoutMs) return err({ message: 'context deadline exceeded', origin: 'caller' });
         return this.#step(() => this.#respond(names, path, request));
       };
-      return { call, close() {} } as unknown as EtcdClient;
+      return { call, close() {}, [Symbol.dispose]() {} } as unknown as EtcdClient;
     };
     const roleOf = (name: string) => (this.loading.has(name) ? null : this.hasQuorum() ? 'follower' : 'pre-candidate');
     const reports = async (names: readonly string[]) => new Map(names.map((name) => [name, { role: roleOf(name) }]));
