@@ -95,7 +95,7 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
     });
   });
 
-  describe.runIf(style === 'homebrew')('a suite that skips its tests in silence', () => {
+  describe.each(style === 'homebrew' ? ['a suite'] : [])('%s that skips its tests in silence', () => {
     async function pass(command: string, env: Readonly<Record<string, string>>): Promise<string> {
       const { cwd } = runs.open({ files: { Procfile: 'web: sleep 600', 'suite.sh': `${command} 2>/dev/null; true` } });
       const output = await inLab(cwd, '../bin/clusterctl test -- sh suite.sh; echo exit $?', env);

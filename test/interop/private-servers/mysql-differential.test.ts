@@ -97,7 +97,7 @@ function differentialTests(flavour: Flavour): void {
   const client = (user: string, password: string) =>
     `MYSQL_PWD=${password} ${clientOf(flavour)} --no-defaults --default-character-set=utf8mb4 --skip-line-numbers -fNB -h127.0.0.1 -P${development.port} -u${user}`;
 
-  it.runIf(flavour === 'mariadb').for([
+  it.for([
     ['MyISAM', /half done.*exit 1$/s],
     ['InnoDB', /exit 0$/],
   ] as const)(
