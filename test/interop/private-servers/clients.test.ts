@@ -134,7 +134,9 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
       pg_ctl -s -D own -m immediate stop`;
     const { cwd } = runs.open({ files: { 'own.sh': own, Procfile: 'web: sleep 600' } });
     const output = await inLab(cwd, '../bin/clusterctl test -- sh -e own.sh; echo exit $?', { CLUSTERCTL_TAP: tap });
-    expect(output).toBe(`${cwd}/own\n${cwd}/own\nexit 0`);
+    // Linux does not say whether its sandbox has denied a call to development's server.
+    const hint = tap === 'on' ? '' : 'clusterctl: hint: no client has used .*\n.*\n';
+    expect(output).toMatch(new RegExp(`^(?:${RegExp.escape(cwd)}/own\n){2}${hint}exit 0$`));
   });
 
   it.for(['on', 'off'])('with the tap %s, faults reach a server that no file declares', async (tap) => {
