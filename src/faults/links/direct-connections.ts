@@ -1,6 +1,7 @@
 /** Finds TCP connections between two participants that do not pass the relay. */
 
 import type { Connection } from '../../base/system/api.ts';
+import { withDescendants } from '../../base/system/process-tree.ts';
 import { system } from '../../base/system/system.ts';
 import { type Address, type Participant, testCaller } from '../../supervisor/participant.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
@@ -11,12 +12,8 @@ export type LinkEnd = Pick<ProcessHandle, 'name' | 'pids' | 'containers'>;
 
 /** Returns the descendants of the test's own process as one end of a link. This process may be among them, and is left out. */
 export function testEnd(pid: number | undefined, includesItself: boolean): LinkEnd {
-  const pids = (): readonly number[] => {
-    const table = system.processes();
-    const tree = new Set(pid === undefined ? [] : [pid]);
-    for (const parent of tree) for (const child of table.children(parent)) if (child !== process.pid) tree.add(child);
-    return [...tree].slice(includesItself ? 0 : 1);
-  };
+  const pids = (): readonly number[] =>
+    pid === undefined ? [] : withDescendants([pid], system.processes(), process.pid).slice(includesItself ? 0 : 1);
   return { name: testCaller, pids };
 }
 

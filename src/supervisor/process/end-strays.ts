@@ -1,4 +1,5 @@
 /** Ends the processes that a command has left behind. */
+import { withDescendants } from '../../base/system/process-tree.ts';
 import { system } from '../../base/system/system.ts';
 import { isAlive, trySignal } from './alive.ts';
 import { ProcessScan } from './scan.ts';
@@ -19,10 +20,7 @@ export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal
   let killedMs = Number.POSITIVE_INFINITY;
   while (performance.now() < killedMs + killTimeoutMs) {
     const { strays } = await scan.leftovers({ groupId: 0, tag, outputs: [] });
-    const table = strays.length === 0 ? null : system.processes();
-    const tree = new Set(strays);
-    for (const pid of tree) for (const child of table?.children(pid) ?? []) tree.add(child);
-    const left = [...tree].filter(isAlive);
+    const left = strays.length === 0 ? [] : withDescendants(strays, system.processes()).filter(isAlive);
     if (left.length === 0) break;
     const late = hurry.aborted || performance.now() >= endMs;
     for (const pid of left) {

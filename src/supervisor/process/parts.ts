@@ -1,5 +1,7 @@
 /** Finds all processes that a running instance consists of, so that a fault can hit the whole of it. */
+
 import type { EnvironmentTable, ProcessStatus } from '../../base/system/api.ts';
+import { withDescendants } from '../../base/system/process-tree.ts';
 import { system } from '../../base/system/system.ts';
 import { carriersOf, type Instance } from './scan.ts';
 
@@ -23,17 +25,13 @@ export function partsOf(instance: RunningInstance, table: EnvironmentTable): Map
     if (!children.has(status.parentId)) children.set(status.parentId, []);
     children.get(status.parentId)?.push(pid);
   }
-  const withDescendants = (roots: readonly number[]) => {
-    const tree = new Set(roots);
-    for (const pid of tree) for (const child of children.get(pid) ?? []) tree.add(child);
-    return tree;
-  };
+  const tree = { children: (pid: number) => children.get(pid) ?? [] };
   // Ready checks carry the tag too. Unlike orphans they are below the supervisor, unless that is the first process of a container.
-  const ours = withDescendants(process.pid === 1 ? [] : [process.pid]);
+  const ours = new Set(withDescendants(process.pid === 1 ? [] : [process.pid], tree));
   const orphans = carriersOf(instance, { ...table, ids: () => [...all.keys()].filter((pid) => !ours.has(pid)) });
   const groups = new Set([groupId, launcherId, ...known]);
   const members = [...all].flatMap(([pid, status]) => (groups.has(status.groupId) ? pid : []));
-  const parts = withDescendants([...members, ...known, ...orphans]);
+  const parts = new Set(withDescendants([...members, ...known, ...orphans], tree));
   return new Map([...all].filter(([pid, status]) => parts.has(pid) && status.groupId !== launcherId));
 }
 

@@ -6,6 +6,7 @@ import { pollUntil } from '../../base/async/poll-until.ts';
 import { within } from '../../base/async/within.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { EnvironmentVariables } from '../../base/shell/environment-variables.ts';
+import { withDescendants } from '../../base/system/process-tree.ts';
 import { system } from '../../base/system/system.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { isAlive, trySignal } from '../../supervisor/process/alive.ts';
@@ -74,9 +75,7 @@ async function feed(
 
 /** Stops a process and its descendants. They share the process group of the dashboard, so each gets a signal of its own. */
 async function stopTree(root: number): Promise<void> {
-  const table = system.processes();
-  const treeOf = (pid: number): readonly number[] => [pid, ...table.children(pid).flatMap(treeOf)];
-  const pids = treeOf(root);
+  const pids = withDescendants([root], system.processes());
   for (const pid of pids) trySignal(pid, 'SIGTERM');
   await pollUntil(() => !pids.some(isAlive), { timeoutMs: stopTimeoutMs });
   for (const pid of pids.filter(isAlive)) trySignal(pid, 'SIGKILL');
