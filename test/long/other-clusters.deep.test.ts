@@ -4,8 +4,8 @@ import { endsAsDocumented, otherClusters } from '../support/clusters/other-clust
 
 const rounds = Array.from({ length: Number(process.env['APPLICATION_ROUNDS'] ?? 10) }, (_, at) => at + 1);
 
-// describe.for ignores `concurrent`.
-describe.concurrent.each(rounds)('in round %i', (round) => {
+// Rounds run in turn. On two cores, several Patronis at once keep psql from answering for so long that the runs are inconclusive.
+describe.for(rounds)('in round %i', (round) => {
   const examples = otherClusters.filter(({ mend }) => mend === undefined || round === 1);
-  it.for(examples)('the example $name $how', endsAsDocumented);
+  it.concurrent.for(examples)('the example $name $how', endsAsDocumented);
 });
