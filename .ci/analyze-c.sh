@@ -4,8 +4,8 @@ set -euo pipefail
 objects=$(mktemp -d)
 trap 'rm -rf "$objects"' EXIT
 
-# symbols FLAG…: prints "SYMBOL FILE" for the objects in the current folder. The preloaded library replaces functions of libc.
-symbols() { nm --print-file-name --portability "$@" ./*.o | awk '!/tap-retry/ { print $2, $1 }' | sort -k 1b,1; }
+# symbols FLAG…: prints "SYMBOL FILE" for the objects in the current folder. The preloaded libraries replace functions of libc.
+symbols() { nm --print-file-name --portability "$@" ./*.o | awk '!/tap-retry|landlock-log/ { print $2, $1 }' | sort -k 1b,1; }
 
 for folder in "$PWD"/src/{faults/disk,faults/proxy/tap,run/isolation/routing/sandbox}; do
   cd "$(mktemp -d -p "$objects")"

@@ -405,7 +405,7 @@ const table = {
   'closed-call': {
     level: 'hint',
     meaning:
-      'a program of the test has called [a server outside it](private-servers.md#the-rule), and has found a closed port or been denied by [the sandbox](private-servers.md#without-the-tap), so a suite may have skipped tests',
+      'a program of the test has called [a server outside it](private-servers.md#the-rule), and has found a closed port or been denied by [the sandbox](private-servers.md#without-the-tap), or the sandbox could not report its calls, so a suite may have skipped tests',
     remedy:
       'start the server within the test, let the client take its address from variables, or give the consent that the message prints',
   },

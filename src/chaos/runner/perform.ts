@@ -381,7 +381,7 @@ class ScenarioRun {
     });
     const idleCuts = await findIdleCuts(this.#context, () => this.#runSteps()).finally(unfollow);
     if (this.#request.interrupted.aborted) return;
-    await Promise.all([this.#run.lookForHarm(), this.#run.isolation.servers.nameDeniedCalls(false)]);
+    await Promise.all([this.#run.lookForHarm(), this.#run.isolation.servers.nameDeniedCalls()]);
     if (this.#run.refusal !== null) return this.#check(inconclusive('run', 'the test was refused'));
     // A fault may have been effective before a connection escaped the fault.
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;

@@ -94,7 +94,7 @@ export class TestTask implements RunTask {
     const endpoints = ready.ok ? await testEndpointsEnv(run) : {};
     const mayRun = ready.ok && !run.ending.aborted && run.refusal === null;
     const code = mayRun ? await this.#runCommand(run, endpoints) : ready.ok ? exitCode.failed : ready.error;
-    if (mayRun) await Promise.all([run.lookForHarm(), run.isolation.servers.nameDeniedCalls(code === exitCode.ok)]);
+    if (mayRun) await Promise.all([run.lookForHarm(), run.isolation.servers.nameDeniedCalls()]);
     if (mayRun && !this.#isAbandoned) await judgeTest();
     const hasFailed = code !== exitCode.ok || this.#warnings.preventPass;
     if (code !== exitCode.ok && this.#interruptedBy === null) run.explainFailure(mayRun ? this.#command?.line : '');

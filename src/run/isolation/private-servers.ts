@@ -292,10 +292,8 @@ export class PrivateServers {
   }
 
   /** Names the calls that the sandbox has denied. Call this when the steps have ended, or the command of `test`, which may be a suite that skips tests. */
-  async nameDeniedCalls(hasCommandPassed: boolean): Promise<void> {
-    const replacements = hasCommandPassed ? (this.#guarded?.survey.replacements.all ?? []) : [];
-    const unused = replacements.flatMap(({ server, kind, isUsed }) => (kind === undefined || isUsed ? [] : server));
-    for (const hint of await this.#sandbox.deniedCalls(unused)) this.#reportOnce(hint);
+  async nameDeniedCalls(): Promise<void> {
+    for (const hint of await this.#sandbox.deniedCalls()) this.#reportOnce(hint);
   }
 
   /** Resolves to the lower-case names of a service's tables that have no transactions. Empty unless it is a private MySQL. */

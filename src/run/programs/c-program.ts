@@ -61,8 +61,9 @@ async function openFirstThatRuns(folder: string, name: Name): Promise<Result<CPr
 
 async function openChecked(name: Name, bytes: Buffer): Promise<Result<CProgram, string>> {
   const isLibrary = name.endsWith('.so');
-  // Only root's processes can become other users, who cannot open our descriptors.
-  const file = isLibrary && process.geteuid?.() === 0 ? writePublic(name, bytes) : writeNameless(name, bytes);
+  // Our descriptors are closed to a process under Landlock, and to the other users that root's processes can become.
+  const needsName = name === 'landlock-log.so' || (isLibrary && process.geteuid?.() === 0);
+  const file = needsName ? writePublic(name, bytes) : writeNameless(name, bytes);
   const ifMissing = `programs in ${tmpdir()} cannot be run: set TMPDIR to a folder that is not mounted noexec`;
   const checked = isLibrary
     ? await outputOf('/bin/sh', ['-c', 'LD_PRELOAD=$0 /bin/sh -c : 2>&1', file.path], ifMissing)

@@ -96,30 +96,53 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
   });
 
   describe.each(style === 'homebrew' ? ['a suite'] : [])('%s that skips its tests in silence', () => {
-    async function pass(command: string, env: Readonly<Record<string, string>>): Promise<string> {
-      const { cwd } = runs.open({ files: { Procfile: 'web: sleep 600', 'suite.sh': `${command} 2>/dev/null; true` } });
-      const output = await inLab(cwd, '../bin/clusterctl test -- sh suite.sh; echo exit $?', env);
+    /** Another server listens at 4444 meanwhile. */
+    async function pass(script: string, env: Readonly<Record<string, string>>): Promise<string> {
+      const server = "require('net').createServer().listen(4444, () => console.log('up'))";
+      const files = {
+        Procfile: 'web: sleep 600',
+        'suite.sh': `{ ${script}; } >/dev/null 2>&1; true`,
+        'other.cjs': server,
+      };
+      const test = '../bin/clusterctl test -- sh suite.sh; echo exit $?';
+      const line = `mkfifo up; node other.cjs > up & read -r _ < up; ${test}; kill $!`;
+      const output = await inLab(runs.open({ files }).cwd, line, env);
       expect(output).toMatch(/exit 0$/);
       return output;
     }
     const fixedPort = 'psql -Xq -h localhost -p 5432 shop -c "select 1"';
 
-    it('has its denied call named on macOS, and no other server', async () => {
-      const output = await pass(fixedPort, withoutTap.macOS);
+    it.for(platformsWithoutTap)('has its denied calls named on %s, and no other server', async (platform) => {
+      const output = await pass(`${fixedPort}; curl -m 9 http://127.0.0.1:4444`, withoutTap[platform]);
       expect(output).toMatch(/psql has called .*5432.*may have been skipped.*PGPORT.*shareData: true/s);
-      expect(output).not.toContain('6379');
+      expect(output).toMatch(/curl has found a closed port at .*4444.*\n.*4444", shareData: true/);
+      expect(output).not.toMatch(/6379|cannot report/);
     });
 
-    it('gets no hint on macOS if nothing was denied', async () => {
-      expect(await pass('true', withoutTap.macOS)).not.toContain('sandbox');
+    it.for(platformsWithoutTap)('gets no hint on %s if nothing was denied', async (platform) => {
+      const spawns = `python3 -c "import os, subprocess; os.waitpid(os.posix_spawnp('true', ['true'], os.environ), 0); subprocess.run('true')"`;
+      const script = `${spawns}; psql -Xq shop -c "select 1"; env no-such-program`;
+      expect(await pass(script, withoutTap[platform])).toBe('exit 0');
     });
 
     it.for([
-      ['Linux', withoutTap.Linux],
-      ['macOS, for a user who may not read the log', { ...withoutTap.macOS, MACOS_STANDARD_USER: '1' }],
-    ] as const)('has the stores named that it has not used, on %s', async ([, env]) => {
-      expect(await pass(fixedPort, env)).toMatch(/no client has used .*5432.*may have been skipped/s);
-      expect(await pass('psql -Xq shop -c "select 1" >/dev/null', env)).not.toContain('5432');
+      [
+        'programs on Linux that bypass the C library or drop its preload',
+        withoutTap.Linux,
+        `${pgx} postgres://localhost:5432/shop 'select 1'; python3 -c "import os; os.system('busybox true')"; env -i /bin/true`,
+        'the calls of pgx, busybox and true',
+      ],
+      [
+        'a user of macOS who may not read the log',
+        { ...withoutTap.macOS, MACOS_STANDARD_USER: '1' },
+        fixedPort,
+        'any call without the system log',
+      ],
+    ] as const)('has all denied servers named for %s', async ([, env, script, unreported]) => {
+      const output = await pass(script, env);
+      expect(output).toContain(`the sandbox cannot report ${unreported}`);
+      expect(output).toMatch(/5432.*to reach the private server/);
+      expect(output).toMatch(/4444", shareData: true/);
     });
   });
 
@@ -134,9 +157,7 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
       pg_ctl -s -D own -m immediate stop`;
     const { cwd } = runs.open({ files: { 'own.sh': own, Procfile: 'web: sleep 600' } });
     const output = await inLab(cwd, '../bin/clusterctl test -- sh -e own.sh; echo exit $?', { CLUSTERCTL_TAP: tap });
-    // Linux does not say whether its sandbox has denied a call to development's server.
-    const hint = tap === 'on' ? '' : 'clusterctl: hint: no client has used .*\n.*\n';
-    expect(output).toMatch(new RegExp(`^(?:${RegExp.escape(cwd)}/own\n){2}${hint}exit 0$`));
+    expect(output).toMatch(new RegExp(`^(?:${RegExp.escape(cwd)}/own\n){2}exit 0$`));
   });
 
   it.for(['on', 'off'])('with the tap %s, faults reach a server that no file declares', async (tap) => {

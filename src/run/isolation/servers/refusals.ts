@@ -76,11 +76,18 @@ export function deniedPrivateCall(caller: string, server: OutsideServer, remedy:
   return qualifier('closed-call', withConsent([text], [server]));
 }
 
-/** For servers whose private ones have stayed unused, in a sandbox that does not report what it denies. */
-export function unseenCalls(servers: readonly OutsideServer[]): Qualifier {
+/** For denied servers to which a call may have gone unreported. Those with a `kind` have a private server. */
+export function unreportedCalls(
+  unreported: string,
+  denied: readonly { readonly server: OutsideServer; readonly kind?: ServerKind | undefined }[],
+): Qualifier {
   const lines = [
-    `no client has used a private server in place of ${listed(servers.map(describeServer), 'or')}`,
-    'If one has called that address instead, the sandbox has denied it unseen, and tests may have been skipped. Let it take host and port from variables of .env.',
+    `the sandbox cannot report ${unreported}. If a call went to one of these servers, it was denied, and tests may have been skipped:`,
+    ...denied.map(({ server, kind }) =>
+      kind === undefined
+        ? `${describeServer(server)}: to let tests use it, put into clusterctl.yaml ${consentSetting([server])}`
+        : `${describeServer(server)}: to reach the private server, ${remedyOfMiss(server, kind)}`,
+    ),
   ];
   return qualifier('closed-call', lines.map(plainText).join('\n  '));
 }

@@ -10,6 +10,7 @@ import { socketOptions } from './sockets.ts';
 export class TestSockets {
   readonly #servers = new Set<Server>();
   readonly #sockets = new Set<Socket>();
+  readonly #announced: string[] = [];
   #folder: string | null = null;
   #onFolder: (folder: string) => void = () => {};
   #isClosed = false;
@@ -18,14 +19,20 @@ export class TestSockets {
   get folder(): string {
     if (this.#folder !== null) return this.#folder;
     this.#folder = realpathSync(mkdtempSync(join(socketParent(null), 'clusterctl-guard-')));
-    this.#onFolder(this.#folder);
+    this.announceFolder(this.#folder);
     return this.#folder;
   }
 
-  /** Calls `listener` as soon as the folder exists. */
+  /** Calls `listener` with the folder as soon as it exists, and with each announced one. */
   onFolder(listener: (folder: string) => void): void {
     this.#onFolder = listener;
-    if (this.#folder !== null) listener(this.#folder);
+    for (const folder of this.#announced) listener(folder);
+  }
+
+  /** Has a temporary folder removed even if this process is killed. */
+  announceFolder(folder: string): void {
+    this.#announced.push(folder);
+    this.#onFolder(folder);
   }
 
   /** `onClient` gets paused sockets, which are closed with the listeners. */

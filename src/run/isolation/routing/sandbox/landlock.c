@@ -1,19 +1,16 @@
 /*
  * Executes a command that cannot connect to some TCP ports, on any host. It needs Linux 6.7, and no privileges.
  *
- *   landlock PORT,PORT… FILE ARGV0 ARGUMENT…
+ *   landlock [--log LIBRARY LOG] PORT,PORT… FILE ARGV0 ARGUMENT…    LIBRARY is landlock-log.c, and LOG an existing file
  *   landlock --check    fails unless this kernel obeys
  */
-#define _GNU_SOURCE
-#include <errno.h>
+#include "landlock-log.h"
+
 #include <netinet/in.h>
 #include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/prctl.h>
-#include <unistd.h>
 
 /* The headers of older kernels lack these. The numbers of the system calls are the same on x64 and arm64. */
 enum { CREATE_RULESET = 444, ADD_RULE = 445, RESTRICT_SELF = 446 };
@@ -47,22 +44,39 @@ static bool does_kernel_deny(void) {
   return client >= 0 && restrict_self() && connect(client, (struct sockaddr *)&address, sizeof address) < 0 && errno == EACCES;
 }
 
+/* The user's own libraries come first. The library needs dlsym(), which glibc had only in libdl before 2.34. musl accepts that name too. */
+static bool preload(const char *library, const char *log) {
+  const char *others = getenv("LD_PRELOAD");
+  char *all;
+  return asprintf(&all, "%s%s%s:libdl.so.2", others ? others : "", others ? ":" : "", library) >= 0 && setenv("LD_PRELOAD", all, 1) == 0 &&
+         setenv(LOG_VARIABLE, log, 1) == 0;
+}
+
 int main(int count, char **words) {
   if (count == 2 && strcmp(words[1], "--check") == 0) {
     if (does_kernel_deny()) return 0;
     fputs("clusterctl: landlock: no rules for TCP, which need Linux 6.7\n", stderr);
     return 1;
   }
+  const char *library = NULL, *log = "";
+  if (count > 3 && strcmp(words[1], "--log") == 0) {
+    library = words[2];
+    log = words[3];
+    count -= 3;
+    words += 3;
+  }
   if (count < 4) {
-    fputs("usage: landlock PORT,PORT... FILE ARGV0 ARGUMENT...\n", stderr);
+    fputs("usage: landlock [--log LIBRARY LOG] PORT,PORT... FILE ARGV0 ARGUMENT...\n", stderr);
     return 2;
   }
   for (char *port = strtok(words[1], ","); port != NULL; port = strtok(NULL, ",")) is_denied[(uint16_t)atoi(port)] = true;
-  if (!restrict_self()) {
+  if (!restrict_self() || (library != NULL && !preload(library, log))) {
     perror("clusterctl: landlock");
     return 126;
   }
+  append_record(log, EXECUTING, getpid(), words[2]);
   execvp(words[2], words + 3);
+  append_record(log, OBSERVED, getpid(), "");
   int code = errno == ENOENT ? 127 : 126;
   perror(words[2]);
   return code;

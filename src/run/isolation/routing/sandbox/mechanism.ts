@@ -13,6 +13,13 @@ export interface Denial {
   readonly target: { readonly port: number } | { readonly path: string };
 }
 
+export interface Denials {
+  /** The first denied call to each server. */
+  readonly calls: readonly Denial[];
+  /** What may be missing from them, as in "the calls of go". Null if nothing is. */
+  readonly unreported: string | null;
+}
+
 export interface Mechanism {
   readonly deniesSockets: boolean;
   /** What `strerror` says about a denied connection. */
@@ -21,7 +28,9 @@ export interface Mechanism {
   readonly code: string;
   /** Returns a program with its first arguments. It takes `FILE ARGV0 ARGUMENT…`, and executes that in its own place. */
   wrapperFor(denied: Denied): readonly string[];
-  /** Resolves to the first denied call to each server so far. Null if the kernel does not report them to this user. */
-  denials(): Promise<readonly Denial[] | null>;
+  /** Logs the denied calls of the wrappers that are returned from now on. Call it once. */
+  startLog(): Promise<void>;
+  /** Resolves to what has been logged so far. */
+  denials(): Promise<Denials>;
   close(): void;
 }

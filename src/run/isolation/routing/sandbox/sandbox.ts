@@ -16,7 +16,7 @@ import {
   deniedPrivateCall,
   type RefusedServer,
   remedyOfMiss,
-  unseenCalls,
+  unreportedCalls,
 } from '../../servers/refusals.ts';
 import type { TestSockets } from '../../servers/test-sockets.ts';
 import type { DeniedServer } from './denied-servers.ts';
@@ -55,6 +55,7 @@ export class Sandbox {
     this.#denied = servers.filter(
       ({ target }) => mechanism.ok && (mechanism.value.deniesSockets || !('path' in target)),
     );
+    if (mechanism.ok && this.#denied.length > 0) await mechanism.value.startLog();
     return required.flatMap((server) => {
       const protection = mechanism.ok ? this.#protectionOf(server, mechanism.value) : mechanism;
       const reason = `without the tap, a client that reads this address from a file would reach it, and there is no sandbox for it`;
@@ -93,26 +94,24 @@ export class Sandbox {
     return this.#namedIn(lines).map(({ server, kind }) => deniedCall(name, server, remedyOfMiss(server, kind)));
   }
 
-  /**
-   * Resolves to a hint for each server to which the kernel has reported a denied call. If it reports none, one hint names the denied servers
-   * among `unused`, whose private servers no client has reached.
-   */
-  async deniedCalls(unused: readonly OutsideServer[]): Promise<readonly Qualifier[]> {
+  /** Resolves to a hint for each server to which a call was denied. If calls may be missing from the log, one more names all other denied servers. */
+  async deniedCalls(): Promise<readonly Qualifier[]> {
     if (this.#denied.length === 0 || !this.#mechanism?.ok) return [];
-    const denials = await this.#mechanism.value.denials();
-    if (denials === null) {
-      const denied = unused.filter(({ address }) => this.#deniesPort(address?.port));
-      return denied.length === 0 ? [] : [unseenCalls(denied)];
-    }
+    const { calls, unreported } = await this.#mechanism.value.denials();
     const keyOf = (target: Denial['target']): string | number => ('path' in target ? target.path : target.port);
-    return denials.flatMap(({ program, target }) => {
+    const others = new Map(this.#denied.map((one) => [describeServer(one.server), one]));
+    const hints = calls.flatMap(({ program, target }) => {
       const denied = this.#denied.find((one) => keyOf(one.target) === keyOf(target));
       if (denied === undefined) return [];
       const { server, kind } = denied;
+      others.delete(describeServer(server));
       return kind === undefined
         ? closedCall(program, server)
         : deniedPrivateCall(program, server, remedyOfMiss(server, kind));
     });
+    return unreported === null || others.size === 0
+      ? hints
+      : [...hints, unreportedCalls(unreported, [...others.values()])];
   }
 
   /**
@@ -143,7 +142,7 @@ export class Sandbox {
   }
 
   async #open(): Promise<Result<Mechanism, string>> {
-    this.#opening ??= system.name === 'macOS' ? openSeatbelt(this.#testSockets) : openLandlock();
+    this.#opening ??= (system.name === 'macOS' ? openSeatbelt : openLandlock)(this.#testSockets);
     this.#mechanism = await this.#opening;
     return this.#mechanism;
   }

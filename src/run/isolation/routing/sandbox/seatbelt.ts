@@ -3,8 +3,8 @@ import type { Socket } from 'node:net';
 import { err, ok, type Result } from '../../../../base/result.ts';
 import { runShell } from '../../../../base/shell/shell.ts';
 import type { TestSockets } from '../../servers/test-sockets.ts';
-import { DenialLog } from './denial-log.ts';
 import type { Denied, Mechanism } from './mechanism.ts';
+import { SeatbeltLog } from './seatbelt-log.ts';
 
 const probeTimeoutMs = 30_000;
 /** `sandbox-exec` cannot set ARGV0. */
@@ -12,6 +12,7 @@ const script = 'file=$1; shift 2; exec /usr/bin/sandbox-exec -p "$0" "$file" "$@
 const call = `/usr/bin/curl -q -s --noproxy '*'`;
 const callPort = `${call} "http://127.0.0.1:$1"`;
 const probeScript = `${callPort}; ${call} --unix-socket "$2" http://localhost; ${call} "http://127.0.0.1:$3"`;
+const withoutLog = 'any call without the system log, which only an administrator may read';
 
 /** Apple does not document the profiles, so this tries one on three listeners. The error says why the sandbox cannot be used. */
 export async function openSeatbelt(testSockets: TestSockets): Promise<Result<Mechanism, string>> {
@@ -34,15 +35,21 @@ export async function openSeatbelt(testSockets: TestSockets): Promise<Result<Mec
   await probe(probeScript, 'clusterctl');
   if (reached.has('denied')) return err('sandbox-exec has let a denied connection pass');
   if (!reached.has('allowed')) return err('sandbox-exec does not work here, as within another sandbox');
-  const log = new DenialLog(port, (message) => probe(callPort, message));
-  await log.read();
+  let log: SeatbeltLog | null = null;
   return ok({
     deniesSockets: true,
     error: 'Operation not permitted',
     code: 'EPERM',
-    wrapperFor: (denied) => wrapperOf(denied, log.message),
-    denials: () => log.read(),
-    close: () => log.close(),
+    wrapperFor: (denied) => wrapperOf(denied, log?.message ?? 'clusterctl'),
+    async startLog() {
+      log = new SeatbeltLog(port, (message) => probe(callPort, message));
+      await log.read();
+    },
+    async denials() {
+      const calls = (await log?.read()) ?? null;
+      return { calls: calls ?? [], unreported: calls === null ? withoutLog : null };
+    },
+    close: () => log?.close(),
   });
 }
 

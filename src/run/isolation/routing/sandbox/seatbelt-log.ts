@@ -14,7 +14,7 @@ const entry = /Sandbox: (.*)\(\d+\) deny\(\d+\) network-outbound (?:remote:\*:(\
 const syncTimeoutMs = 3_000;
 const syncRetryMs = 200;
 
-export class DenialLog {
+export class SeatbeltLog {
   /** The rules of a profile need this message, which tells their entries from those of other sandboxes. */
   readonly message = `clusterctl-${randomUUID()}`;
   readonly #denials = new Map<string, Denial>();
