@@ -3,9 +3,11 @@
 MENDED lists the fixes, which follow the remedies that the search prints.
 """
 import os
+import signal
 import sys
 import threading
 import time
+from contextlib import closing, contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import psycopg
@@ -54,8 +56,19 @@ class Web(BaseHTTPRequestHandler):
                 raise
 
 
+@contextmanager
+def worker_db():
+    """The worker's connections are short, but one may be open when they go silent. That is not one of the five things."""
+    signal.setitimer(signal.ITIMER_REAL, 1.5 if "crash" in mended else 0)
+    try:
+        with closing(psycopg.connect(database, autocommit=True)) as db:
+            yield db
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+
+
 def send(order):
-    with psycopg.connect(database, autocommit=True) as db:
+    with worker_db() as db:
         db.execute("insert into mails (id) values (%s) on conflict do nothing", (order,))
 
 
@@ -69,7 +82,7 @@ def work(queue):
         if "kept-job" in mended:
             queue.lrem("running", 1, order)
     elif "outbox" in mended:
-        with psycopg.connect(database, autocommit=True) as db:
+        with worker_db() as db:
             # A newer order is probably about to be queued. Sending it too would make the calls of an action vary.
             unsent = db.execute(
                 "select id from purchases where created < now() - interval '0.5 s' except select id from mails"
@@ -81,7 +94,13 @@ def work(queue):
 if sys.argv[1] == "web":
     ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Web).serve_forever()
 
-jobs = redis.Redis.from_url(os.environ["REDIS_URL"], socket_timeout=1)
+
+def time_out(*_):
+    raise psycopg.OperationalError("timeout")
+
+
+signal.signal(signal.SIGALRM, time_out)
+jobs = redis.Redis.from_url(os.environ["REDIS_URL"], socket_timeout=1.5)
 while True:
     try:
         work(jobs)
