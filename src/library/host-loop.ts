@@ -139,7 +139,7 @@ function serveQueries(run: Run, summary: SummaryRecorder, ofRun: Qualifier[]): (
     if (query.type === 'members') return { type: 'members', id: query.id, members: await membersOf(run) };
     if (query.type === 'gaps') return { type: 'gaps', id: query.id, verdict: judge.judgeGaps(query.load) };
     if (query.event.type.startsWith('load-')) run.hasCallerLoad = query.event.type === 'load-starts';
-    if (query.event.type === 'ended') await run.lookForHarm();
+    if (query.event.type === 'ended') await run.lookForHarm('after');
     const found = await judge.judge(query.event);
     return { type: 'judged', id: query.id, qualifiers: [...ofRun.splice(0), ...found] };
   };
@@ -222,7 +222,7 @@ async function becomeReady(
   await run.isolation.watchDevelopment('test', null);
   await run.start();
   const ready = await untilReady(run, readyWithinMs);
-  await run.lookForHarm();
+  await run.lookForHarm('before');
   if (!ready.ok) run.explainFailure();
   if (!ready.ok) report(`${ready.error.reason}\n${ready.error.words}`);
   else if (run.hasControl && run.refusal === null) return ok(await readyMessage(run, stateDir));

@@ -345,8 +345,9 @@ export class Run {
   }
 
   /** Call this before the first step or command of a test, and after the last. Refuses a test that uses what is not its own. */
-  lookForHarm(): Promise<void> {
-    return this.isolation.lookForHarm(this.ending);
+  async lookForHarm(moment: 'before' | 'after'): Promise<void> {
+    await this.isolation.lookForHarm(this.ending);
+    if (moment === 'after' && this.refusal === null) await this.isolation.servers.nameUnreportedCalls();
   }
 
   /** Reports a qualifier, unless the run has reported the same text. */

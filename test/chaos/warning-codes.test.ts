@@ -166,6 +166,7 @@ const producers: Readonly<Record<string, string>> = {
   'interop/private-servers/mysql-clients': 'sandbox',
   'interop/private-servers/servers': 'empty-server private-server-died shared-broker',
   'run/isolation/private-servers': 'no-private-server closed-port closed-call',
+  'run/isolation/servers/texts': 'late-copy',
   'run/project/env-rules': 'ignored-env-text',
   'run/changes/rereading.slow': 'empty-pipe',
   'run/folder-watch/folder-watch': 'lost-folder',

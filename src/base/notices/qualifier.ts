@@ -402,6 +402,12 @@ const table = {
     meaning: 'a test has failed before its first fault, and its private Redis has started without keys',
     remedy: 'write the keys with a task, `setup`, or `--prepare` of a search',
   },
+  'late-copy': {
+    level: 'hint',
+    meaning:
+      'a test has failed before its first fault, and a client has waited for a second or more while its database was copied',
+    remedy: 'name the database and its login in a URL in `.env`, or in [a service](private-servers.md#the-copy)',
+  },
   'closed-call': {
     level: 'hint',
     meaning:

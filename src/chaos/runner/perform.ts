@@ -363,7 +363,7 @@ class ScenarioRun {
     if (this.#followsEtcd) await this.#run.relay?.calls.followEtcdClients([...this.#context.members.keys()]);
     if (this.#request.scenario.isFair && this.#isBaseline) await this.#run.relay?.calls.watchForWrites();
     if (!(await this.#start())) return;
-    await this.#run.lookForHarm();
+    await this.#run.lookForHarm('before');
     if (this.#run.refusal !== null) return this.#check(inconclusive('start', 'the test was refused'));
     const doubt = this.#attempts.doubt();
     if (doubt !== null) this.#check(doubt);
@@ -381,7 +381,7 @@ class ScenarioRun {
     });
     const idleCuts = await findIdleCuts(this.#context, () => this.#runSteps()).finally(unfollow);
     if (this.#request.interrupted.aborted) return;
-    await Promise.all([this.#run.lookForHarm(), this.#run.isolation.servers.nameDeniedCalls()]);
+    await this.#run.lookForHarm('after');
     if (this.#run.refusal !== null) return this.#check(inconclusive('run', 'the test was refused'));
     // A fault may have been effective before a connection escaped the fault.
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;

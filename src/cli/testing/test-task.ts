@@ -90,11 +90,11 @@ export class TestTask implements RunTask {
   async begin(run: Run): Promise<number> {
     const judgeTest = this.#warnings.watch(run);
     const ready = await this.#becomeReady(run);
-    if (ready.ok) await run.lookForHarm();
+    if (ready.ok) await run.lookForHarm('before');
     const endpoints = ready.ok ? await testEndpointsEnv(run) : {};
     const mayRun = ready.ok && !run.ending.aborted && run.refusal === null;
     const code = mayRun ? await this.#runCommand(run, endpoints) : ready.ok ? exitCode.failed : ready.error;
-    if (mayRun) await Promise.all([run.lookForHarm(), run.isolation.servers.nameDeniedCalls()]);
+    if (mayRun) await run.lookForHarm('after');
     if (mayRun && !this.#isAbandoned) await judgeTest();
     const hasFailed = code !== exitCode.ok || this.#warnings.preventPass;
     if (code !== exitCode.ok && this.#interruptedBy === null) run.explainFailure(mayRun ? this.#command?.line : '');

@@ -282,18 +282,19 @@ export class PrivateServers {
           `the test's private server for ${describeServer(server)} starts empty: if the application needs keys, write them with --prepare of a search, setup of a scenario, or a task`,
         ),
       ),
+      ...survey.replacements.failureHints(),
       ...survey.closed.failureHints(seesAllCalls),
     ];
   }
 
-  /** Refuses a test that has needed a database which its copy lacks. */
+  /** Refuses a test that has needed a database which its copy lacks, and reports the calls that the sandbox has denied. */
   async look(): Promise<void> {
-    await this.#guarded?.survey.replacements.look();
+    await Promise.all([this.#reportDeniedCalls(), this.#guarded?.survey.replacements.look()]);
   }
 
-  /** Names the calls that the sandbox has denied. Call this when the steps have ended, or the command of `test`, which may be a suite that skips tests. */
-  async nameDeniedCalls(): Promise<void> {
-    for (const hint of await this.#sandbox.deniedCalls()) this.#reportOnce(hint);
+  /** Says which denied calls `look` may have missed. Call this after the last look. */
+  async nameUnreportedCalls(): Promise<void> {
+    for (const hint of await this.#sandbox.unreportedCalls()) this.#reportOnce(hint);
   }
 
   /** Resolves to the lower-case names of a service's tables that have no transactions. Empty unless it is a private MySQL. */
@@ -303,6 +304,8 @@ export class PrivateServers {
 
   /** Resolves when the private servers and their data are gone. */
   async close(): Promise<void> {
+    // No look follows a failed start, a check or a `stop` command.
+    await this.#reportDeniedCalls().catch(() => {});
     this.#testSockets.close();
     const survey = this.#guarded?.survey;
     await Promise.all([this.#sandbox.close(), survey?.replacements.close(), survey?.closed.close()]);
@@ -388,6 +391,10 @@ export class PrivateServers {
     });
     const lacking = ofFiles.filter(([name]) => env[name] === undefined).toReversed();
     return { ...Object.fromEntries(lacking), ...this.#variablesIn(env, redirects) };
+  }
+
+  async #reportDeniedCalls(): Promise<void> {
+    for (const notice of await this.#sandbox.deniedCalls()) this.#reportOnce(notice);
   }
 
   #reportOnce(notice: Parameters<Report>[0]): void {

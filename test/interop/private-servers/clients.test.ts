@@ -97,16 +97,21 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
 
   describe.each(style === 'homebrew' ? ['a suite'] : [])('%s that skips its tests in silence', () => {
     /** Another server listens at 4444 meanwhile. */
-    async function pass(script: string, env: Readonly<Record<string, string>>): Promise<string> {
+    function run(
+      words: string,
+      files: Readonly<Record<string, string>>,
+      env: Readonly<Record<string, string>>,
+    ): Promise<string> {
       const server = "require('net').createServer().listen(4444, () => console.log('up'))";
-      const files = {
-        Procfile: 'web: sleep 600',
-        'suite.sh': `{ ${script}; } >/dev/null 2>&1; true`,
-        'other.cjs': server,
-      };
-      const test = '../bin/clusterctl test -- sh suite.sh; echo exit $?';
-      const line = `mkfifo up; node other.cjs > up & read -r _ < up; ${test}; kill $!`;
-      const output = await inLab(runs.open({ files }).cwd, line, env);
+      const { cwd } = runs.open({ files: { Procfile: 'web: sleep 600', 'other.cjs': server, ...files } });
+      return inLab(
+        cwd,
+        `mkfifo up; node other.cjs > up & read -r _ < up; ../bin/clusterctl ${words}; echo exit $?; kill $!`,
+        env,
+      );
+    }
+    async function pass(script: string, env: Readonly<Record<string, string>>): Promise<string> {
+      const output = await run('test -- sh suite.sh', { 'suite.sh': `{ ${script}; } >/dev/null 2>&1; true` }, env);
       expect(output).toMatch(/exit 0$/);
       return output;
     }
@@ -125,12 +130,36 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
       expect(await pass(script, withoutTap[platform])).toBe('exit 0');
     });
 
+    it.for(platformsWithoutTap)(
+      'is refused on %s if a process has made such a call, as under the tap',
+      async (platform) => {
+        const Procfile = 'web: curl -sm 9 http://127.0.0.1:4444; touch called; exec sleep 600';
+        const output = await run(
+          "test 'until test -e called; do sleep 0.05; done'",
+          { Procfile },
+          withoutTap[platform],
+        );
+        expect(output).toMatch(/curl calls localhost:4444, which is outside the test.*exit 1$/s);
+      },
+    );
+
+    it('has the call of a stop command named, and gets no hint for another "Permission denied"', async () => {
+      const files = {
+        Procfile: 'web: echo "no pid file for localhost:5432: Permission denied"; echo $$ > up; exec sleep 600',
+        'clusterctl.yaml': 'processes: { web: { stop: "curl -sm 9 http://127.0.0.1:4444; xargs kill < up" } }',
+      };
+      const output = await run("test 'until test -s up; do sleep 0.05; done; exit 7'", files, withoutTap.Linux);
+      expect(output).toMatch(/curl has found a closed port at .*4444.*exit 7$/s);
+      expect(output).not.toContain('sandbox');
+    });
+
     it.for([
       [
         'programs on Linux that bypass the C library or drop its preload',
         withoutTap.Linux,
-        `${pgx} postgres://localhost:5432/shop 'select 1'; python3 -c "import os; os.system('busybox true')"; env -i /bin/true`,
-        'the calls of pgx, busybox and true',
+        `${pgx} postgres://localhost:5432/shop 'select 1'; python3 -c "import os; os.system('busybox true')"; env -i /bin/true
+          php -r 'putenv("LD_PRELOAD"); exec("true");'`,
+        'the calls of pgx, busybox, true and sh',
       ],
       [
         'a user of macOS who may not read the log',

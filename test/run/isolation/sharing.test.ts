@@ -258,7 +258,7 @@ describe.each<[string, () => RunOptions]>([
       await using file = await openFile('dev.db', 'a');
       await file.write('more');
       if (refusal !== null) await file.close();
-      await run?.lookForHarm();
+      await run?.lookForHarm('before');
       expect(printed.match(/^blocker.*/m)?.[0] ?? null).toEqual(refusal);
     });
 

@@ -31,6 +31,8 @@ export class PrivateServer implements FrontendServer {
   readonly #work = new SerialQueue();
   #frontend: Promise<(client: Client) => Promise<void>> | null = null;
   #waits = 0;
+  #waitingSinceMs = 0;
+  #endedWaitsMs = 0;
   #watch: { readonly look: () => Promise<Result<void, string>>; readonly timer: NodeJS.Timeout } | null = null;
   /** Once it has been refused or closed, nothing more is copied or started. */
   #failure: string | null = null;
@@ -52,6 +54,11 @@ export class PrivateServer implements FrontendServer {
   /** Whether a client waits for a copy or for the start. */
   get isAwaited(): boolean {
     return this.#waits > 0;
+  }
+
+  /** For how long that has been so, in total. */
+  get waitedMs(): number {
+    return this.#endedWaitsMs + (this.isAwaited ? performance.now() - this.#waitingSinceMs : 0);
   }
 
   /** Starts the server if its files say enough. The error is a reason with its remedy. */
@@ -81,8 +88,10 @@ export class PrivateServer implements FrontendServer {
   whileWaiting<T>(
     work: (onProgress: (text: string) => void) => Promise<Result<T, string>>,
   ): Promise<Result<T, string>> {
-    this.#waits++;
-    return this.#orRefuse(() => work(this.#context.onProgress)).finally(() => this.#waits--);
+    if (this.#waits++ === 0) this.#waitingSinceMs = performance.now();
+    return this.#orRefuse(() => work(this.#context.onProgress)).finally(() => {
+      if (--this.#waits === 0) this.#endedWaitsMs += performance.now() - this.#waitingSinceMs;
+    });
   }
 
   /** Refuses the test if it has needed a database that the copy lacks. Call this before a verdict. */

@@ -79,17 +79,30 @@ export function deniedPrivateCall(caller: string, server: OutsideServer, remedy:
 /** For denied servers to which a call may have gone unreported. Those with a `kind` have a private server. */
 export function unreportedCalls(
   unreported: string,
-  denied: readonly { readonly server: OutsideServer; readonly kind?: ServerKind | undefined }[],
+  denied: readonly {
+    readonly server: OutsideServer;
+    readonly kind?: ServerKind | undefined;
+    readonly isStore: boolean;
+  }[],
 ): Qualifier {
   const lines = [
     `the sandbox cannot report ${unreported}. If a call went to one of these servers, it was denied, and tests may have been skipped:`,
-    ...denied.map(({ server, kind }) =>
+    ...denied.map(({ server, kind, isStore }) =>
       kind === undefined
-        ? `${describeServer(server)}: to let tests use it, put into clusterctl.yaml ${consentSetting([server])}`
+        ? `${describeServer(server)}: to let tests ${isStore ? 'change its real data' : 'use it'}, put into clusterctl.yaml ${consentSetting([server])}`
         : `${describeServer(server)}: to reach the private server, ${remedyOfMiss(server, kind)}`,
     ),
   ];
   return qualifier('closed-call', lines.map(plainText).join('\n  '));
+}
+
+/** A shorter wait seldom exceeds a timeout. */
+const lateCopyMinMs = 1_000;
+
+/** Returns a hint for a failed test, if one of its clients has waited this long for a copy. */
+export function lateCopyHints(server: OutsideServer, waitedMs: number): readonly Qualifier[] {
+  const text = `a client has waited ${(waitedMs / 1_000).toFixed(1)} s for the copy of ${describeServer(server)}, which may have exceeded a timeout of the test: to have the copy made before the start, name the database and its login in a URL in .env, or in a service of clusterctl.yaml`;
+  return waitedMs < lateCopyMinMs ? [] : [qualifier('late-copy', plainText(text))];
 }
 
 /** Returns the change that leads a client to the private server, without the tap. */

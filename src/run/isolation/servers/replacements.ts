@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { finished } from 'node:stream/promises';
 import { within } from '../../../base/async/within.ts';
+import type { Qualifier } from '../../../base/notices/qualifier.ts';
 import { qualifier } from '../../../base/notices/qualifier.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
@@ -23,7 +24,7 @@ import type { Listeners } from './listeners.ts';
 import { loginsOf } from './logins.ts';
 import { describeServer, keyOf, type OutsideServer, searchedEnvironments } from './named-servers.ts';
 import { PrivateServer } from './private-server.ts';
-import { noPrivateServer } from './refusals.ts';
+import { lateCopyHints, noPrivateServer } from './refusals.ts';
 import { connectTo, readBytes, splice } from './sockets.ts';
 import type { TestSockets } from './test-sockets.ts';
 
@@ -81,6 +82,10 @@ export class Replacements {
   /** Whether a client waits for a copy. */
   get isAwaited(): boolean {
     return this.#servers.values().some(({ isAwaited }) => isAwaited);
+  }
+
+  failureHints(): readonly Qualifier[] {
+    return [...this.#servers].flatMap(([{ server }, { waitedMs }]) => lateCopyHints(server, waitedMs));
   }
 
   /** Resolves to the one replacement of this server. */

@@ -5,6 +5,7 @@ import { loginIn } from '../../../../src/run/isolation/servers/logins.ts';
 import { leftOutRefusal } from '../../../../src/run/isolation/servers/mysql/left-out.ts';
 import { loadProblem } from '../../../../src/run/isolation/servers/postgres/load.ts';
 import { databaseUse } from '../../../../src/run/isolation/servers/postgres/wire.ts';
+import { lateCopyHints } from '../../../../src/run/isolation/servers/refusals.ts';
 import { movedCommand, movedVariables } from '../../../../src/supervisor/services/moved-addresses.ts';
 
 const moves = [{ from: { host: 'localhost', port: 5432 }, to: { host: '127.0.0.1', port: 9 } }];
@@ -90,4 +91,12 @@ it('earlier copies count for the limit', () => {
 it('a failed load names its cause, and quotes no row', () => {
   expect(loadProblem('ERROR:  invalid input syntax for type money: "12 secrets"')).not.toContain('secrets');
   expect(loadProblem('PANIC:  could not write to file: No space left on device')).toMatch(/disk is full.*TMPDIR/);
+});
+
+it('a wait for a copy gets a hint only if it was long enough for a timeout', () => {
+  const server = { address: { host: 'localhost', port: 5432 }, sockets: [], mentions: [], service: null };
+  expect(lateCopyHints(server, 999)).toEqual([]);
+  expect(lateCopyHints(server, 2_340)).toMatchObject([
+    { code: 'late-copy', text: expect.stringMatching(/waited 2\.3 s for the copy of .*5432/) },
+  ]);
 });

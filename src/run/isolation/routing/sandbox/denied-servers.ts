@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { system } from '../../../../base/system/system.ts';
 import { realPath } from '../../../../supervisor/control/path.ts';
 import type { Target } from '../../../../supervisor/ports/quiet-check.ts';
+import type { CallerRole } from '../../policy/policy.ts';
 import type { Caller, CallGuard, Judgement } from '../../servers/call-guard.ts';
 import { kinds } from '../../servers/kinds.ts';
 import { storeProcesses } from '../../servers/listeners.ts';
@@ -11,6 +12,8 @@ import type { OutsideServer } from '../../servers/named-servers.ts';
 export interface DeniedServer extends Pick<Judgement, 'server' | 'kind'> {
   readonly target: Target;
   readonly isStore: boolean;
+  /** Asks the policy about a call that has been denied. */
+  judge(role: CallerRole): Promise<Judgement>;
 }
 
 /** The sandbox denies a port on every host, and a test may need these on others: for git, and for the web. */
@@ -44,13 +47,13 @@ export async function deniedServers(
   ];
   const judged = targets.map(async (target) => {
     const port = 'port' in target ? target.port : 0;
-    const { decision, serverClass, server, kind } = await guard.judge(
-      target,
-      caller,
-      oldPorts.has(port) ? ofOldPorts : undefined,
-    );
+    const judge = (role: CallerRole) =>
+      guard.judge(target, { ...caller, role }, oldPorts.has(port) ? ofOldPorts : undefined);
+    const { decision, serverClass, server, kind } = await judge(caller.role);
     const isStore = serverClass !== 'other';
-    return decision === 'direct' || (!isStore && commonPorts.includes(port)) ? [] : [{ target, server, kind, isStore }];
+    return decision === 'direct' || (!isStore && commonPorts.includes(port))
+      ? []
+      : [{ target, server, kind, isStore, judge }];
   });
   return (await Promise.all(judged)).flat();
 }

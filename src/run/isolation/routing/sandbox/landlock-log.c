@@ -11,6 +11,7 @@
 #include <dlfcn.h>
 #include <elf.h>
 #include <netinet/in.h>
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/auxv.h>
@@ -26,10 +27,12 @@ static void append(Kind kind, long number, const char *program) {
 }
 
 /* C libraries disagree about the types of these functions, so only the linker gets their real names. */
-#define REPLACE(name, ...)                        \
-  static int (*next_##name)(__VA_ARGS__);         \
-  int logging_##name(__VA_ARGS__) __asm__(#name); \
-  int logging_##name(__VA_ARGS__)
+#define DEFINE(type, name, ...)                    \
+  type logging_##name(__VA_ARGS__) __asm__(#name); \
+  type logging_##name(__VA_ARGS__)
+#define REPLACE(name, ...)                \
+  static int (*next_##name)(__VA_ARGS__); \
+  DEFINE(int, name, __VA_ARGS__)
 /* The constructor of another library may call a function before ours has run. */
 #define FIND(name) (next_##name != NULL || (*(void **)&next_##name = dlsym(RTLD_NEXT, #name)) != NULL)
 #define NEXT(name, ...) (FIND(name) ? next_##name(__VA_ARGS__) : (errno = ENOSYS, -1))
@@ -53,6 +56,38 @@ REPLACE(execv, const char *file, char **words) { return EXEC(execv, file, words)
 REPLACE(execvp, const char *file, char **words) { return EXEC(execvp, file, words); }
 REPLACE(execve, const char *file, char **words, char **env) { return EXEC(execve, file, words, env); }
 REPLACE(execvpe, const char *file, char **words, char **env) { return EXEC(execvpe, file, words, env); }
+
+/* The C library's functions for lists would not call ours. execle() has the environment after the end of its list. */
+#define EXEC_LIST(exec)                                                        \
+  va_list list;                                                                \
+  size_t count = 0;                                                            \
+  va_start(list, first);                                                       \
+  for (char *word = first; word != NULL; word = va_arg(list, char *)) count++; \
+  va_end(list);                                                                \
+  char *words[count + 1];                                                      \
+  words[0] = first;                                                            \
+  va_start(list, first);                                                       \
+  for (size_t at = 1; at <= count; at++) words[at] = va_arg(list, char *);     \
+  int result = exec;                                                           \
+  va_end(list);                                                                \
+  return result
+DEFINE(int, execl, const char *file, char *first, ...) { EXEC_LIST(logging_execv(file, words)); }
+DEFINE(int, execlp, const char *file, char *first, ...) { EXEC_LIST(logging_execvp(file, words)); }
+DEFINE(int, execle, const char *file, char *first, ...) { EXEC_LIST(logging_execve(file, words, va_arg(list, char **))); }
+
+/* Nor do system() and popen(). Their shell loads this library unless the program has changed its own environment. */
+static void before_shell(void) {
+  const char *libraries = getenv("LD_PRELOAD");
+  if (libraries == NULL || strstr(libraries, "landlock-log.so") == NULL || getenv(LOG_VARIABLE) == NULL) append(LOST, 0, "sh");
+}
+
+REPLACE(system, const char *command) { return before_shell(), NEXT(system, command); }
+
+static void *(*next_popen)(const char *, const char *);
+DEFINE(void *, popen, const char *command, const char *mode) {
+  before_shell();
+  return FIND(popen) ? next_popen(command, mode) : NULL;
+}
 
 static int after_spawn(int error, const pid_t *child, const char *file) {
   if (error == 0 && child != NULL) append(SPAWNED, *child, file);

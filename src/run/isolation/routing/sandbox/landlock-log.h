@@ -1,4 +1,4 @@
-/* The log that landlock.c and its preloaded library write, and that landlock-log.ts reads. */
+/* The log that landlock.c and its preloaded library write, and that landlock-records.ts reads. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +18,9 @@ typedef enum {
   /* The library sees the calls of the process: it has been loaded, or an exec has failed. */
   OBSERVED,
   /* The program was denied a connection. The number is the port, and not a pid. */
-  DENIED
+  DENIED,
+  /* The program is started without the library, and its pid is unknown. */
+  LOST
 } Kind;
 
 /* Appends one record of 64 bytes, and keeps errno. It is safe after vfork(), and keeps no descriptor that the program could notice. */

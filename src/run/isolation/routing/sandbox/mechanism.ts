@@ -1,4 +1,7 @@
 /** What the kernels have in common that can deny connections to a command and its descendants. */
+import type { CallerRole } from '../../policy/policy.ts';
+
+export const callerRoles = ['process', 'command'] as const satisfies readonly CallerRole[];
 
 export interface Denied {
   /** They are denied on every host. */
@@ -10,14 +13,20 @@ export interface Denied {
 export interface Denial {
   /** The name of the caller's executable. */
   readonly program: string;
+  readonly role: CallerRole;
   readonly target: { readonly port: number } | { readonly path: string };
 }
 
-export interface Denials {
-  /** The first denied call to each server. */
-  readonly calls: readonly Denial[];
-  /** What may be missing from them, as in "the calls of go". Null if nothing is. */
-  readonly unreported: string | null;
+export interface DenialLog {
+  /** Like that of the mechanism, but the denied calls are logged with this role. */
+  wrapperFor(denied: Denied, role: CallerRole): readonly string[];
+  /** Resolves to the first denied call of each role to each server so far. */
+  calls(): Promise<readonly Denial[]>;
+  /** Resolves to what the last result of `calls` may lack, as in "the calls of go". Null if it is complete. */
+  unreported(): Promise<string | null>;
+  /** False if the sandbox has certainly caused no error so far. */
+  mayHaveDenied(): boolean;
+  close(): void;
 }
 
 export interface Mechanism {
@@ -28,9 +37,6 @@ export interface Mechanism {
   readonly code: string;
   /** Returns a program with its first arguments. It takes `FILE ARGV0 ARGUMENT…`, and executes that in its own place. */
   wrapperFor(denied: Denied): readonly string[];
-  /** Logs the denied calls of the wrappers that are returned from now on. Call it once. */
-  startLog(): Promise<void>;
-  /** Resolves to what has been logged so far. */
-  denials(): Promise<Denials>;
+  openLog(): Promise<DenialLog>;
   close(): void;
 }

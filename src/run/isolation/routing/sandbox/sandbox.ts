@@ -15,13 +15,14 @@ import {
   deniedCall,
   deniedPrivateCall,
   type RefusedServer,
+  refusedCall,
   remedyOfMiss,
   unreportedCalls,
 } from '../../servers/refusals.ts';
 import type { TestSockets } from '../../servers/test-sockets.ts';
 import type { DeniedServer } from './denied-servers.ts';
 import { openLandlock } from './landlock.ts';
-import type { Denial, Denied, Mechanism } from './mechanism.ts';
+import type { Denial, DenialLog, Denied, Mechanism } from './mechanism.ts';
 import { openSeatbelt } from './seatbelt.ts';
 
 const variable = 'CLUSTERCTL_SANDBOX';
@@ -39,6 +40,12 @@ export class Sandbox {
   #opening: Promise<Result<Mechanism, string>> | null = null;
   #mechanism: Result<Mechanism, string> | null = null;
   #denied: readonly DeniedServer[] = [];
+  /** Null unless a server is denied. */
+  #log: DenialLog | null = null;
+  /** The descriptions of the servers to which a denied call has been reported. */
+  readonly #called = new Set<string>();
+  /** The output of a process has already refused the test for these. */
+  readonly #inOutput = new Set<DeniedServer>();
   #hasSeenError = false;
 
   constructor(testSockets: TestSockets) {
@@ -55,7 +62,7 @@ export class Sandbox {
     this.#denied = servers.filter(
       ({ target }) => mechanism.ok && (mechanism.value.deniesSockets || !('path' in target)),
     );
-    if (mechanism.ok && this.#denied.length > 0) await mechanism.value.startLog();
+    if (mechanism.ok && this.#denied.length > 0) this.#log ??= await mechanism.value.openLog();
     return required.flatMap((server) => {
       const protection = mechanism.ok ? this.#protectionOf(server, mechanism.value) : mechanism;
       const reason = `without the tap, a client that reads this address from a file would reach it, and there is no sandbox for it`;
@@ -71,8 +78,7 @@ export class Sandbox {
   /** Returns the program that executes a command in the sandbox, or undefined if it needs none. */
   wrapperFor(role: CallerRole): readonly string[] | undefined {
     const isExempt = role === 'command' && this.#choice === 'processes';
-    if (isExempt || this.#denied.length === 0 || !this.#mechanism?.ok) return undefined;
-    return this.#mechanism.value.wrapperFor(targetsOf(this.#denied));
+    return isExempt ? undefined : this.#log?.wrapperFor(targetsOf(this.#denied), role);
   }
 
   /** Resolves to such a program that denies these servers, whatever `deny` was given. Undefined if there is no sandbox. */
@@ -91,27 +97,36 @@ export class Sandbox {
   deniedCallsIn(name: string, output: Buffer): readonly Qualifier[] {
     const lines = this.#errorsIn(output.toString());
     this.#hasSeenError ||= lines.length > 0;
-    return this.#namedIn(lines).map(({ server, kind }) => deniedCall(name, server, remedyOfMiss(server, kind)));
+    const named = this.#namedIn(lines);
+    if (named.length === 0 || !this.#log?.mayHaveDenied()) return [];
+    for (const denied of named) this.#inOutput.add(denied);
+    return named.map(({ server, kind }) => deniedCall(name, server, remedyOfMiss(server, kind)));
   }
 
-  /** Resolves to a hint for each server to which a call was denied. If calls may be missing from the log, one more names all other denied servers. */
+  /** Resolves to a blocker or a hint for each logged call, as the rule has it for that role and server. */
   async deniedCalls(): Promise<readonly Qualifier[]> {
-    if (this.#denied.length === 0 || !this.#mechanism?.ok) return [];
-    const { calls, unreported } = await this.#mechanism.value.denials();
     const keyOf = (target: Denial['target']): string | number => ('path' in target ? target.path : target.port);
-    const others = new Map(this.#denied.map((one) => [describeServer(one.server), one]));
-    const hints = calls.flatMap(({ program, target }) => {
+    const calls = ((await this.#log?.calls()) ?? []).map(async ({ program, role, target }) => {
       const denied = this.#denied.find((one) => keyOf(one.target) === keyOf(target));
-      if (denied === undefined) return [];
+      if (denied === undefined || this.#inOutput.has(denied)) return [];
       const { server, kind } = denied;
-      others.delete(describeServer(server));
-      return kind === undefined
-        ? closedCall(program, server)
-        : deniedPrivateCall(program, server, remedyOfMiss(server, kind));
+      this.#called.add(describeServer(server));
+      if (kind !== undefined)
+        return (role === 'process' ? deniedCall : deniedPrivateCall)(program, server, remedyOfMiss(server, kind));
+      const { decision, ownership } = await denied.judge(role);
+      return decision === 'refused' ? refusedCall(program, server, ownership === 'start') : closedCall(program, server);
     });
-    return unreported === null || others.size === 0
-      ? hints
-      : [...hints, unreportedCalls(unreported, [...others.values()])];
+    return (await Promise.all(calls)).flat();
+  }
+
+  /** Resolves to a hint that names all other denied servers, if the log may lack calls. Call `deniedCalls` first. */
+  async unreportedCalls(): Promise<readonly Qualifier[]> {
+    const unreported = (await this.#log?.unreported()) ?? null;
+    const others = new Map(this.#denied.map((one) => [describeServer(one.server), one]));
+    for (const description of this.#called) others.delete(description);
+    return unreported === null || others.size === 0 || this.#inOutput.size > 0
+      ? []
+      : [unreportedCalls(unreported, [...others.values()])];
   }
 
   /**
@@ -121,7 +136,8 @@ export class Sandbox {
   failureHints(failure: string): readonly Qualifier[] {
     const text = this.wrapperFor('command') === undefined ? '' : failure;
     const named = this.#namedIn([text]);
-    if (!this.#mechanism?.ok || !(this.#hasSeenError || named.length + this.#errorsIn(text).length > 0)) return [];
+    const hasError = (this.#hasSeenError || this.#errorsIn(text).length > 0) && this.#log?.mayHaveDenied() === true;
+    if (!this.#mechanism?.ok || !(hasError || named.length > 0)) return [];
     const stores = (named.length > 0 ? named : this.#denied).filter(({ kind }) => kind !== undefined);
     const servers = new Set((named.length > 0 ? named : stores).map(({ server }) => describeServer(server)));
     const all = [...servers, ...(named.length > 0 ? [] : ['the other servers outside the test'])];
@@ -138,6 +154,7 @@ export class Sandbox {
 
   async close(): Promise<void> {
     const mechanism = await this.#opening?.catch(() => null);
+    this.#log?.close();
     if (mechanism?.ok) mechanism.value.close();
   }
 

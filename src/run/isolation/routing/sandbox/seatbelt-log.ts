@@ -5,7 +5,8 @@ import { pollUntil } from '../../../../base/async/poll-until.ts';
 import { isObject } from '../../../../base/json/json-check.ts';
 import { runShell, type Shell } from '../../../../base/shell/shell.ts';
 import { tryOr } from '../../../../base/try-or.ts';
-import type { Denial } from './mechanism.ts';
+import type { CallerRole } from '../../policy/policy.ts';
+import { callerRoles, type Denial, type DenialLog, type Denied } from './mechanism.ts';
 
 /** The stream ends with our end of its input, so also if this process is killed. Only an administrator may read it. */
 const script = '/usr/bin/log stream --style ndjson --predicate "$0" & exec >&-; read -r _; kill $!';
@@ -14,24 +15,29 @@ const entry = /Sandbox: (.*)\(\d+\) deny\(\d+\) network-outbound (?:remote:\*:(\
 const syncTimeoutMs = 3_000;
 const syncRetryMs = 200;
 
-export class SeatbeltLog {
-  /** The rules of a profile need this message, which tells their entries from those of other sandboxes. */
-  readonly message = `clusterctl-${randomUUID()}`;
+export class SeatbeltLog implements DenialLog {
+  /** The message of each rule begins with this, which tells its entries from those of other sandboxes. */
+  readonly #prefix = `clusterctl-${randomUUID()}`;
   readonly #denials = new Map<string, Denial>();
   readonly #ended = new AbortController();
   readonly #stream: Shell;
+  readonly #wrapperOf: (denied: Denied, message: string) => readonly string[];
   readonly #markerPort: number;
   readonly #callMarker: (message: string) => Promise<unknown>;
   #markers = 0;
-  #lastMarker = '';
+  #lastMarker = 0;
 
   /** `callMarker` calls `markerPort` in a sandbox that denies it with the given message. */
-  constructor(markerPort: number, callMarker: (message: string) => Promise<unknown>) {
-    [this.#markerPort, this.#callMarker] = [markerPort, callMarker];
+  constructor(
+    wrapperOf: (denied: Denied, message: string) => readonly string[],
+    markerPort: number,
+    callMarker: (message: string) => Promise<unknown>,
+  ) {
+    [this.#wrapperOf, this.#markerPort, this.#callMarker] = [wrapperOf, markerPort, callMarker];
     this.#stream = runShell(script, {
       cwd: '/',
       env: process.env,
-      args: [`sender == "Sandbox" AND eventMessage CONTAINS "${this.message}"`],
+      args: [`sender == "Sandbox" AND eventMessage CONTAINS "${this.#prefix}"`],
       stdio: ['pipe', 'pipe', 'ignore'],
     });
     const input = this.#stream.child.stdout;
@@ -42,21 +48,29 @@ export class SeatbeltLog {
         .on('close', () => this.#ended.abort());
   }
 
-  /**
-   * Resolves to the calls that were denied since the first `read`, or to null if the log does not show them. The log lags, and misses what
-   * precedes the start of its stream, so this makes a denied call of its own and waits for that entry.
-   */
-  async read(): Promise<readonly Denial[] | null> {
-    const marker = `${this.message}-${++this.#markers}`;
+  wrapperFor(denied: Denied, role: CallerRole): readonly string[] {
+    return this.#wrapperOf(denied, `${this.#prefix}-${role}`);
+  }
+
+  /** The log lags, and misses what precedes the start of its stream, so this makes a denied call of its own and waits for that entry. */
+  async calls(): Promise<readonly Denial[]> {
+    const marker = ++this.#markers;
     const { signal } = this.#ended;
     const hasArrived = async (): Promise<boolean> => {
-      await this.#callMarker(marker);
-      return pollUntil(() => this.#lastMarker === marker, { timeoutMs: syncRetryMs, signal });
+      await this.#callMarker(`${this.#prefix}-${marker}`);
+      return pollUntil(() => this.#lastMarker >= marker, { timeoutMs: syncRetryMs, signal });
     };
-    if (!signal.aborted && (await pollUntil(hasArrived, { timeoutMs: syncTimeoutMs, signal })))
-      return [...this.#denials.values()];
-    this.close();
-    return null;
+    if (signal.aborted || !(await pollUntil(hasArrived, { timeoutMs: syncTimeoutMs, signal }))) this.close();
+    return [...this.#denials.values()];
+  }
+
+  async unreported(): Promise<string | null> {
+    return this.#ended.signal.aborted ? 'any call without the system log, which only an administrator may read' : null;
+  }
+
+  /** The log lags, and the sandbox also refuses `sudo` and other sandboxes. */
+  mayHaveDenied(): boolean {
+    return true;
   }
 
   close(): void {
@@ -68,11 +82,10 @@ export class SeatbeltLog {
     const event = tryOr((): unknown => JSON.parse(line), null);
     const [, program = '', port, path = '', message = ''] =
       entry.exec(isObject(event) ? String(event['eventMessage']) : '') ?? [];
-    if (Number(port) === this.#markerPort) this.#lastMarker = message;
-    else if (message === this.message)
-      this.#denials.getOrInsert(port ?? path, {
-        program,
-        target: port === undefined ? { path } : { port: Number(port) },
-      });
+    const suffix = message.slice(this.#prefix.length + 1);
+    const role = callerRoles.find((one) => one === suffix);
+    const target = port === undefined ? { path } : { port: Number(port) };
+    if (role !== undefined) this.#denials.getOrInsert(`${role} ${port ?? path}`, { program, role, target });
+    else if (Number(port) === this.#markerPort) this.#lastMarker = Math.max(this.#lastMarker, Number(suffix) || 0);
   }
 }

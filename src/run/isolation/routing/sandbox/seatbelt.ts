@@ -12,7 +12,6 @@ const script = 'file=$1; shift 2; exec /usr/bin/sandbox-exec -p "$0" "$file" "$@
 const call = `/usr/bin/curl -q -s --noproxy '*'`;
 const callPort = `${call} "http://127.0.0.1:$1"`;
 const probeScript = `${callPort}; ${call} --unix-socket "$2" http://localhost; ${call} "http://127.0.0.1:$3"`;
-const withoutLog = 'any call without the system log, which only an administrator may read';
 
 /** Apple does not document the profiles, so this tries one on three listeners. The error says why the sandbox cannot be used. */
 export async function openSeatbelt(testSockets: TestSockets): Promise<Result<Mechanism, string>> {
@@ -35,21 +34,17 @@ export async function openSeatbelt(testSockets: TestSockets): Promise<Result<Mec
   await probe(probeScript, 'clusterctl');
   if (reached.has('denied')) return err('sandbox-exec has let a denied connection pass');
   if (!reached.has('allowed')) return err('sandbox-exec does not work here, as within another sandbox');
-  let log: SeatbeltLog | null = null;
   return ok({
     deniesSockets: true,
     error: 'Operation not permitted',
     code: 'EPERM',
-    wrapperFor: (denied) => wrapperOf(denied, log?.message ?? 'clusterctl'),
-    async startLog() {
-      log = new SeatbeltLog(port, (message) => probe(callPort, message));
-      await log.read();
+    wrapperFor: (denied) => wrapperOf(denied, 'clusterctl'),
+    async openLog() {
+      const log = new SeatbeltLog(wrapperOf, port, (message) => probe(callPort, message));
+      await log.calls();
+      return log;
     },
-    async denials() {
-      const calls = (await log?.read()) ?? null;
-      return { calls: calls ?? [], unreported: calls === null ? withoutLog : null };
-    },
-    close: () => log?.close(),
+    close: () => {},
   });
 }
 

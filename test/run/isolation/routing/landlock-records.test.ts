@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseLog, recordBytes, recordKinds } from '../../../../src/run/isolation/routing/sandbox/landlock-log.ts';
+import { parseLog, recordBytes, recordKinds } from '../../../../src/run/isolation/routing/sandbox/landlock-records.ts';
 
 /** Each record is written as `KIND NUMBER NAME`. */
 function logOf(...records: readonly string[]): Buffer {
