@@ -1,7 +1,7 @@
 /** Real servers that have work in progress stop as their manuals describe. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, existsSync, readdirSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, renameSync } from 'node:fs';
 import { connect } from 'node:net';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -29,8 +29,8 @@ def web(environ, respond):
     respond('200 OK', [])
     return [b'finished']
 app = celery.Celery(broker='filesystem://')
-app.conf.update(broker_transport_options={'data_folder_in': 'queue', 'data_folder_out': 'queue'}, worker_enable_remote_control=False)
-pathlib.Path('queue').mkdir(exist_ok=True)
+app.conf.update(broker_transport_options={'data_folder_in': 'queue', 'data_folder_out': 'sent'}, worker_enable_remote_control=False)
+for name in ['queue', 'sent']: pathlib.Path(name).mkdir(exist_ok=True)
 @app.task
 def task():
     work('task')
@@ -82,6 +82,8 @@ for (const [row, { name, way, system }] of cases.entries())
     request.write('GET / HTTP/1.0\r\n\r\n');
     const response = text(request);
     execFileSync(python, ['-m', 'celery', '-A', 'work', 'call', 'work.task'], { cwd });
+    // Celery's worker crashes on a message whose file is still being written.
+    for (const file of readdirSync(join(cwd, 'sent'))) renameSync(join(cwd, 'sent', file), join(cwd, 'queue', file));
     await run.until(() => run.read('request.started') !== '' && run.read('task.started') !== '');
 
     const stopped = way.stop(run);
