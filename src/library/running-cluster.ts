@@ -1,5 +1,6 @@
 /** A running cluster as programs see it. Each method sends requests to the cluster's supervisor. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { Activity } from '../base/async/activity.ts';
 import { pollUntil } from '../base/async/poll-until.ts';
 import { SerialQueue } from '../base/async/serial-queue.ts';
@@ -108,7 +109,9 @@ export class RunningCluster implements Cluster {
   readonly tls: Certificates | null;
   readonly #supervisor: SupervisorProcess;
   readonly #warnings: Warnings;
-  #members: readonly HostMember[];
+  #members: readonly HostMember[] = [];
+  /** Tests compare members with `===`, so a member keeps its object until it changes. */
+  #publicMembers: readonly Member[] = [];
   #load: Promise<CheckedLoad> | null = null;
   /** Until a load is judged, no other load may begin, because both loads would write to the same file. */
   #isChecking = false;
@@ -122,12 +125,12 @@ export class RunningCluster implements Cluster {
   constructor(supervisor: SupervisorProcess, warnings: Warnings) {
     this.#warnings = warnings;
     this.#supervisor = supervisor;
-    this.#members = supervisor.ready.members;
+    this.#setMembers(supervisor.ready.members);
     this.tls = supervisor.ready.tls;
   }
 
   get members(): readonly Member[] {
-    return this.#members.map(({ directEndpoint, ...member }) => member);
+    return this.#publicMembers;
   }
 
   get endpoints(): readonly string[] {
@@ -447,7 +450,7 @@ export class RunningCluster implements Cluster {
         if (this.#isChecking) throw stillChecking();
         await (await this.#load?.catch(() => null))?.discard();
         this.#load = null;
-        this.#members = await this.#supervisor.reset({ rootPassword, withinMs, spentMs: monotonicMs() - startMs });
+        this.#setMembers(await this.#supervisor.reset({ rootPassword, withinMs, spentMs: monotonicMs() - startMs }));
         isDone = isIdle && !changed.aborted;
       }
       await this.#endTest();
@@ -577,9 +580,16 @@ export class RunningCluster implements Cluster {
     return load.thread.aroundRestore(() => this.#execute(command));
   }
 
+  #setMembers(members: readonly HostMember[]): void {
+    this.#members = members;
+    this.#publicMembers = members.map(
+      ({ directEndpoint, ...member }) => this.#publicMembers.find((old) => isDeepStrictEqual(old, member)) ?? member,
+    );
+  }
+
   /** Takes over the new address of a member, also if its replacement has failed halfway. */
   async #followMove(): Promise<void> {
-    this.#members = (await this.#supervisor.members()) ?? this.#members;
+    this.#setMembers((await this.#supervisor.members()) ?? this.#members);
     (await this.#load?.catch(() => null))?.thread.updateEndpoints();
   }
 

@@ -35,6 +35,11 @@ async function roles(): Promise<{ readonly leader: Member; readonly followers: r
 }
 
 describe('a cluster of bundled members', () => {
+  it('has one object for each member, so that a test can pick the others with !==', () => {
+    const [first] = cluster.members;
+    expect(cluster.members.filter((member) => member !== first)).toHaveLength(cluster.members.length - 1);
+  });
+
   it('goes on without a killed leader, loses nothing, and takes the old one back', async () => {
     const load = newLoad();
     await load.acknowledges(50);
