@@ -145,10 +145,10 @@ describe.skipIf(!hasClients).each(['debian', 'homebrew'])('with the logins of %s
 
     it('has the call of a stop command named, and gets no hint for another "Permission denied"', async () => {
       const files = {
-        Procfile: 'web: echo "no pid file for localhost:5432: Permission denied"; echo $$ > up; exec sleep 600',
-        'clusterctl.yaml': 'processes: { web: { stop: "curl -sm 9 http://127.0.0.1:4444; xargs kill < up" } }',
+        Procfile: 'web: echo "no pid file for localhost:5432: Permission denied"; echo $$ > pid; exec sleep 600',
+        'clusterctl.yaml': 'processes: { web: { stop: "curl -sm 9 http://127.0.0.1:4444; xargs kill < pid" } }',
       };
-      const output = await run("test 'until test -s up; do sleep 0.05; done; exit 7'", files, withoutTap.Linux);
+      const output = await run("test 'until test -s pid; do sleep 0.05; done; exit 7'", files, withoutTap.Linux);
       expect(output).toMatch(/curl has found a closed port at .*4444.*exit 7$/s);
       expect(output).not.toContain('sandbox');
     });
